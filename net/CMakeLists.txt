@@ -48,6 +48,7 @@ pintle_library(pintle_net
     tls/client_chain.cc
     tls/handshake_queue.cc
     tls/memory_file.cc
+    tls/pre_shared_key.cc
     tls/private_file.cc
     tls/saved_certificate.cc
     tls/tls_checks.cc

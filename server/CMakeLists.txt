@@ -42,6 +42,7 @@ add_subdirectory(logging)
 add_subdirectory(startup)
 add_subdirectory(cli)
 pintle_library(pintle_server
-  COLD certificate_metrics.cc own_facts.cc planned_stop.cc process_host.cc serve.cc server.cc
+  COLD certificate_metrics.cc member_token_gate.cc
+ own_facts.cc planned_stop.cc process_host.cc serve.cc server.cc
   DEPS pintle_kube pintle_health pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11)

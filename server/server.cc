@@ -30,6 +30,7 @@
 #include "server/etcd/version.h"
 #include "server/kube/kube_face.h"
 #include "server/logging/logging.h"
+#include "server/member_token_gate.h"
 #include "server/page/api_pages.h"
 #include "server/page/client_pages.h"
 #include "server/page/overview.h"
@@ -124,14 +125,15 @@ using Reporter = std::shared_ptr<std::atomic<page::Overview*>>;
 
 absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
     const Config& config, const FileLimits& files, std::shared_ptr<net::TlsPolicy> tls,
-    std::shared_ptr<OwnFacts> facts, Reporter reporter, Server::MustStop must_stop,
-    const Wait& wait) {
+    std::shared_ptr<replica::TokenGate> tokens, std::shared_ptr<OwnFacts> facts, Reporter reporter,
+    Server::MustStop must_stop, const Wait& wait) {
   PINTLE_ASSIGN_OR_RETURN(Membership membership, MembershipOf(config, tls, wait));
   replica::PeerOptions peers;
   peers.cluster_id = membership.cluster_id;
   peers.self = raft::MemberId(membership.self);
   peers.listen = PeerListenersOf(config);
   peers.tls = tls;
+  peers.tokens = std::move(tokens);
 
   replica::ReplicaOptions options;
   replica::MemberOptions& member = options.member;
@@ -183,6 +185,13 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
     return std::make_unique<replica::AsioPeerTransport>(loop, peers);
   };
   return options;
+}
+
+// Null without a keyring.
+absl::StatusOr<std::shared_ptr<MemberTokenGate>> TokenGateOf(const Config& config) {
+  if (config.keyring.empty()) return nullptr;
+  PINTLE_ASSIGN_OR_RETURN(keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
+  return std::make_shared<MemberTokenGate>(config, std::move(keys));
 }
 
 absl::StatusOr<etcd::AuthOptions> AuthOptionsOf(const Config& config) {
@@ -556,10 +565,11 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   const auto facts = std::make_shared<OwnFacts>(
       own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);
+  PINTLE_ASSIGN_OR_RETURN(const auto tokens, TokenGateOf(config));
   const auto reporter = std::make_shared<Reporter::element_type>();
-  PINTLE_ASSIGN_OR_RETURN(
-      replica::ReplicaOptions options,
-      ReplicaOptionsOf(own.config, files, tls.peers, facts, reporter, std::move(must_stop), wait));
+  PINTLE_ASSIGN_OR_RETURN(replica::ReplicaOptions options,
+                          ReplicaOptionsOf(own.config, files, tls.peers, tokens, facts, reporter,
+                                           std::move(must_stop), wait));
   const MemoryLimits memory =
       DivideMemory(config.memory_limit_bytes > 0 ? static_cast<uint64_t>(config.memory_limit_bytes)
                                                  : AvailableMemory(),
@@ -584,6 +594,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   impl.encryption_file = std::move(encryption);
   impl.archiving = std::move(archiving);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
+  if (tokens != nullptr) tokens->Attach(impl.node->member());
   impl.facts = facts;
   facts->Attach(impl.node->member(), static_cast<uint64_t>(QuotaOf(config)));
   impl.connections = BoundConnections(files, memory.connections);

@@ -9,7 +9,7 @@ set(pintle_test_seconds
   e2e_archive_series=105 e2e_isolation=100 e2e_etcdctl_commands=95 oracle_quick=95 e2e_archive=85 e2e_faults_storage=85
   e2e_faults_snapshots=75 e2e_migration_proofs=60 e2e_plaintext_removal=60 e2e_archive_s3=55 e2e_timelines=55
   e2e_faults_behind=50 e2e_faults_network=50 e2e_three_machines=45 e2e_watch_history=45 lint_python=45 e2e_faults_process=40
-  e2e_hostile=40 e2e_key_rotation=40 e2e_fair=35 e2e_kms=35 e2e_oidc=35 e2e_operations=35 tidy=35 e2e_divergence=30
+  e2e_cluster_setup=90 e2e_hostile=40 e2e_key_rotation=40 e2e_fair=35 e2e_kms=35 e2e_oidc=35 e2e_operations=35 tidy=35 e2e_divergence=30
   e2e_many_leases=30 e2e_membership=30 e2e_undo=30 e2e_webhook_overload=30 kube_selection_test=30 net_tests=30
   e2e_archive_recovery=45 e2e_history=40 e2e_undo_upstream=40 e2e_undo_random=30
   # .ci/full

@@ -14,6 +14,11 @@ pintle_sources(pintle_server
     client/live_keys.cc
     client/survey.cc
     client/top_client.cc
+    cluster/cluster_command.cc
+    cluster/cluster_search.cc
+    cluster/machine_files.cc
+    cluster/setup.cc
+    cluster/tokens.cc
     command/context.cc
     commands.cc
     controllers/controllers_command.cc

@@ -26,6 +26,30 @@ constexpr Command kCommands[] = {
      "On a terminal it refreshes until Ctrl-C. Rates cover the last 15 to 30 seconds, and slow\n"
      "requests the last five minutes. A ~ marks an estimate. It needs no quorum, except for a\n"
      "password: with etcd authentication, only root may see it."},
+    {"cluster", nullptr, 0, "Create a cluster on this machine, or join one", "",
+     "Each command can be repeated. On a member, it changes nothing."},
+    {"cluster create", ClusterCommand, kMembership | kMayBeStopped | kLogsIn | kMayLoseData,
+     "Create a cluster, and print the command that joins another machine",
+     "--role store --archive s3://backups/production\n"
+     "10.0.0.1 10.0.0.2 10.0.0.3 --token-file token --role control-plane --archive /mnt/archive",
+     "With the same list and token, it can run on all machines in any order. The first in the "
+     "list\n"
+     "waits until all others have said that they have no data. If they have a cluster, it joins."},
+    {"cluster join", ClusterCommand, kMembership | kMayBeStopped | kLogsIn,
+     "Fetch the cluster's keyring and settings, and make this machine a member",
+     "10.0.0.1 --token-file token",
+     "It replaces a member that had this machine's address or name, unless that responds."},
+    {"token", nullptr, 0, "Generate, create, list or revoke the tokens with which machines join",
+     "", "A token gives full control of the cluster."},
+    {"token generate", TokenGenerateCommand, 0, "Print a new token, which no cluster accepts yet",
+     ">token"},
+    {"token create", TokenCreateCommand, kOnCluster | kMembership | kLogsIn,
+     "Have the cluster accept a token, and print the command that joins a machine",
+     "--ttl 1h\n--token-file token"},
+    {"token list", TokenListCommand, kOnCluster | kUsesTls | kLogsIn,
+     "Show the tokens' IDs, and when they expire"},
+    {"token revoke", TokenRevokeCommand, kOnCluster | kMembership | kLogsIn, "Revoke a token",
+     "3f9a1c2e\n--all"},
     {"member", nullptr, 0, "Add, replace or remove a member; recover from quorum loss", "",
      "Each command checks before it acts, and can be repeated after an interruption."},
     {"member add", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn | kHasEndpoint,

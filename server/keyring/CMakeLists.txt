@@ -1,6 +1,7 @@
 pintle_sources(pintle_server
   COLD
     join_objects.cc
+    join_token.cc
     keyring.cc
     kubeconfig.cc
     member_addresses.cc

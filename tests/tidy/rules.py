@@ -31,7 +31,7 @@ MAY_INCLUDE = [
                          "kv/backend.h", "kv/record/gap.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
                          "net/io/lookup.h", "net/io/connect_failure.h",
-                         "net/tls/tls_policy.h",
+                         "net/tls/tls_policy.h", "net/tls/pre_shared_key.h",
                          "server/storage/", "server/replica/"]),
     ("server/activity/", ["base/", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/",
@@ -83,7 +83,7 @@ LAYERS = {
                         "timelines", "store", "recovery", "space", "integrity", "damage", "snapshots", "requests", "leases",
                         "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
-    "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "status", "top", "migrate", "backup",
+    "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "cluster", "status", "top", "migrate", "backup",
                     "undo", "upgrade", "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.
@@ -315,7 +315,7 @@ def check_header(path, text):
 
 # Certificates, tokens, and times that another process has recorded or will read.
 COMPUTES_WITH_DATES = ("/controllers_process.cc", "/join_command.cc", "/metrics_store.cc", "/own_facts.cc", "/recover.cc",
-                       "/s3_client.cc", "/serve.cc", "/tls_policies.cc", "/live_api.cc")
+                       "/s3_client.cc", "/serve.cc", "/tls_policies.cc", "/live_api.cc", "/cluster/tokens.cc", "/member_token_gate.cc")
 
 
 def check_wall_clock(path, text):

@@ -7,6 +7,8 @@ namespace pintle::server::cli {
 
 CommandFunction StatusCommand, TopCommand, MemberJoinCommand, MemberRemoveCommand,
     MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand, MemberRunCommand;
+CommandFunction ClusterCommand, TokenGenerateCommand, TokenCreateCommand, TokenListCommand,
+    TokenRevokeCommand;
 CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;
 CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreCommand;
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;

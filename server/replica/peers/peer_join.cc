@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "net/io/connect_failure.h"
@@ -24,6 +25,7 @@ namespace {
 using asio::ip::tcp;
 
 constexpr auto kDialTimeout = std::chrono::seconds(1);
+constexpr auto kTokenTimeout = std::chrono::seconds(4);  // the response waits for a quorum
 constexpr absl::Duration kPause = absl::Milliseconds(200);
 constexpr auto kLook = std::chrono::milliseconds(20);  // whether it is given up
 constexpr size_t kMostAnswerBytes = size_t{2} << 20;
@@ -39,6 +41,9 @@ struct Conversation {
   std::string problem = "timed out waiting for a response";
   bool connected = false;
   bool has_tls_error = false;
+  const net::PreSharedKey* token = nullptr;
+  bool lacks_token = false;
+  std::chrono::seconds limit = kDialTimeout;
 
   Conversation(const PeerAddress& to, net::TlsPolicy* policy, std::string text)
       : address(to), tls(policy), question(std::move(text)) {}
@@ -51,7 +56,7 @@ struct Conversation {
                              if (error) return Fail(error);
                              Dialed();
                            });
-    const auto deadline = std::chrono::steady_clock::now() + kDialTimeout;
+    const auto deadline = std::chrono::steady_clock::now() + limit;
     bool goes_on = true;
     while (goes_on && !io.stopped() && std::chrono::steady_clock::now() < deadline) {
       io.run_for(kLook);
@@ -64,13 +69,18 @@ struct Conversation {
   }
   void Dialed() {
     if (!address.tls) return Write();
-    if (tls == nullptr || !stream.Secure(tls->NewClient(address.tls_name()))) {
+    auto owned = tls == nullptr ? nullptr : tls->NewClient(address.tls_name());
+    net::TlsConnection* const connection = owned.get();
+    if (!stream.Secure(std::move(owned))) {
       problem = "tls: cannot start the handshake";
       return;
     }
-    stream.Handshake(true, [this](const asio::error_code& failed) {
+    if (token != nullptr) net::OfferPreSharedKey(*connection, *token);
+    stream.Handshake(true, [this, connection](const asio::error_code& failed) {
       if (failed) return Fail(failed);
-      Write();
+      if (token == nullptr) return Write();
+      lacks_token = !net::UsedPreSharedKey(*connection);
+      if (!lacks_token) Read();
     });
   }
   void Write() {
@@ -137,6 +147,20 @@ absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* 
   PINTLE_ASSIGN_OR_RETURN(MemberListResponse response, AskForMemberList(address, tls, wait));
   if (!response.facts) return absl::NotFoundError("it does not have the member list yet");
   return *std::move(response.facts);
+}
+
+absl::StatusOr<std::string> AskWithToken(const PeerAddress& address,
+                                         const net::PreSharedKey& token) {
+  PINTLE_CHECK(address.tls, "only TLS proves the token");
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<net::TlsPolicy> tls,
+                          net::TlsPolicy::Create({.verify_server = false}, [](auto, auto) {}));
+  Conversation conversation(address, tls.get(), "");
+  conversation.token = &token;
+  conversation.limit = kTokenTimeout;
+  conversation.Run([](absl::Duration) { return true; });
+  if (conversation.lacks_token) return absl::PermissionDeniedError("it does not accept the token");
+  if (!conversation.problem.empty()) return absl::UnavailableError(conversation.problem);
+  return std::move(conversation.answer);
 }
 
 absl::Status Join::AskAll(JoinAnswers& answers) {

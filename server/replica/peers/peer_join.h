@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "net/tls/pre_shared_key.h"
 #include "net/tls/tls_policy.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/peers/peer_address.h"
@@ -55,5 +56,10 @@ absl::StatusOr<MemberListResponse> AskForMemberList(const PeerAddress& address, 
 // The same. NOT_FOUND: it runs, but has no member list.
 absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
                                     const Join::Wait& wait);
+
+// The same, with a join token: what its TokenGate sends. PERMISSION_DENIED: it runs, but has not
+// proved that it knows the token.
+absl::StatusOr<std::string> AskWithToken(const PeerAddress& address,
+                                         const net::PreSharedKey& token);
 
 }  // namespace pintle::server::replica

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <asio/post.hpp>
 #include <asio/write.hpp>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/peer_host_check.h"
+#include "server/replica/peers/token_gate.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -54,13 +56,34 @@ void PeerSession::Start() {
 }
 
 void PeerSession::Secure() {
-  if (options_.tls == nullptr || !stream_.Secure(options_.tls->NewServer(remote_))) {
-    return RefuseTls("tls: cannot start the handshake");
+  auto owned = options_.tls == nullptr ? nullptr : options_.tls->NewServer(remote_);
+  net::TlsConnection* const tls = owned.get();
+  if (!stream_.Secure(std::move(owned))) return RefuseTls("tls: cannot start the handshake");
+  if (options_.tokens != nullptr) {
+    find_secret_ = [this](std::string_view id) {
+      token_id_ = id;
+      return options_.tokens->SecretOf(id);
+    };
+    net::AcceptPreSharedKeys(*tls, find_secret_);
   }
-  stream_.Handshake(false, [self = shared_from_this()](const asio::error_code& error) {
+  stream_.Handshake(false, [self = shared_from_this(), tls](const asio::error_code& error) {
     if (self->closed_) return;
     if (error) return self->RefuseTls(self->stream_.Explain(error));
-    self->CheckHosts();
+    net::UsedPreSharedKey(*tls) ? self->RespondToToken() : self->CheckHosts();
+  });
+}
+
+// The timer keeps the session until it has sent the response, or has waited too long.
+void PeerSession::RespondToToken() {
+  options_.tokens->Respond(token_id_, [weak = weak_from_this(),
+                                       executor = stream_.get_executor()](std::string response) {
+    asio::post(executor, [weak, response = std::move(response)]() mutable {
+      const std::shared_ptr<PeerSession> self = weak.lock();
+      if (self == nullptr || self->closed_) return;
+      if (self->IsNews("token " + self->token_id_))
+        base::LogInfo("{} has presented the join token {}", self->remote_, self->token_id_);
+      self->WriteAndClose(std::move(response));
+    });
   });
 }
 

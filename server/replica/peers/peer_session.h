@@ -1,6 +1,7 @@
 // PeerSession: a connection that somebody opened to us, for receiving. Nothing but a hello is read
 // until it named itself a member of our cluster that wants to talk to us; or it asks who
-// the members are, or for a page by HTTP (peer_http.h), is told, and that was all.
+// the members are, or for a page by HTTP (peer_http.h), is told, and that was all. With a join
+// token instead of a certificate, it only gets what the TokenGate sends.
 //
 // Owner: the transport. Thread: the transport's. Limits: a hello, or an HTTP head, of 4 KiB within
 // dial_timeout (under TLS five times that, with the handshake), then frames up to max_frame_bytes.
@@ -12,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "net/tls/pre_shared_key.h"
 #include "server/replica/peers/peer_frame_reader.h"
 #include "server/replica/peers/peer_http.h"
 #include "server/replica/peers/peer_transport.h"
@@ -52,6 +54,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
 
  private:
   void Secure();
+  void RespondToToken();
   void CheckHosts();
   void Listen();
   void RefuseTls(const std::string& why);
@@ -73,6 +76,8 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   PeerFrameReader reader_;
   asio::steady_timer timer_;
   std::string remote_;
+  net::FindSecret find_secret_;
+  std::string token_id_;
   raft::MemberId peer_;
   ProcessId process_;
   bool closed_ = false;

@@ -153,11 +153,14 @@ class PeerTransport {
   virtual Stats stats() const = 0;
 };
 
+class TokenGate;
+
 struct PeerOptions {
   uint64_t cluster_id = 0;
   raft::MemberId self;
   std::vector<PeerAddress> listen;
   std::shared_ptr<net::TlsPolicy> tls;         // may be null: then there is no peer URL with https
+  std::shared_ptr<TokenGate> tokens{};         // may be null
   size_t max_queued_bytes = size_t{64} << 20;  // per peer
   size_t max_frame_bytes = size_t{96} << 20;
   absl::Duration dial_timeout = absl::Seconds(1);

@@ -18,7 +18,8 @@ from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, ru
 
 # The commands that find a member, with the arguments that they need.
 ARGUMENTS = {
-    "status": "", "top": "",
+    "status": "", "top": "", "cluster create": "--address=127.0.0.1", "cluster join": "--address=127.0.0.1 127.0.0.2 --timeout=0s",
+    "token create": "", "token list": "", "token revoke": "--all",
     "member add": "", "member replace": "m9", "member remove": "m9", "member recover": "",
     "member resume": "", "member start-empty": "",
     "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
@@ -26,11 +27,11 @@ ARGUMENTS = {
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
     "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "",
     "upgrade check": "", "upgrade hold": "--cancel", "upgrade finish": ""}
-WITHOUT_MEMBER = {"member run", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
+WITHOUT_MEMBER = {"member run", "token generate", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
 NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback"}
 CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "upgrade hold", "upgrade finish",
-            *(name for name in ARGUMENTS if name.startswith(("member", "migrate")))}
+            *(name for name in ARGUMENTS if name.startswith(("member", "migrate", "cluster", "token create", "token revoke")))}
 SERVERS = {"member run", "archive serve", "controllers"}
 # A command takes all of a group, or none.
 GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],

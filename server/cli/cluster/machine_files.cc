@@ -1,0 +1,306 @@
+#include "server/cli/cluster/machine_files.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "base/advice.h"
+#include "base/crypto/sealed.h"
+#include "base/small_file.h"
+#include "base/status_macros.h"
+#include "base/text_file.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/format/listing.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/host/directory_lock.h"
+#include "server/cli/host/settings_files.h"
+#include "server/cli/member/own_writes.h"
+#include "server/config/config_file.h"
+#include "server/keyring/member_certificates.h"
+
+namespace pintle::server::cli {
+namespace {
+
+// The unit creates it at its first start.
+constexpr char kPackagedArchive[] = "/var/lib/pintle-archive";
+
+struct MachineFiles {
+  std::string settings;
+  std::string keyring;
+  std::map<std::string, std::string> others{};  // by path
+};
+
+bool IsPresent(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+
+std::string SettingsDirectoryOf(const Installation& machine) {
+  return std::filesystem::absolute(machine.config_file).lexically_normal().parent_path();
+}
+
+std::string YamlQuoted(const std::string& value) {
+  return absl::StrCat("'", absl::StrReplaceAll(value, {{"'", "''"}}), "'");
+}
+
+// Without the lines of the package's single member, which a keyring replaces.
+absl::StatusOr<std::vector<std::string>> OwnSettingLines(const Installation& machine) {
+  const std::set<std::string> packaged = {"name: default",
+                                          "listen-client-urls: http://localhost:2379",
+                                          "advertise-client-urls: http://localhost:2379",
+                                          "listen-peer-urls: http://localhost:2380",
+                                          "initial-advertise-peer-urls: http://localhost:2380",
+                                          "initial-cluster: default=http://localhost:2380"};
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadTextFile(machine.config_file));
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (std::string& line : lines) absl::StripTrailingAsciiWhitespace(&line);
+  if (machine.config.keyring.empty())
+    std::erase_if(lines, [&](const std::string& line) { return packaged.contains(line); });
+  return lines;
+}
+
+absl::StatusOr<Config> ParseSettings(const Installation& machine, const std::string& text) {
+  Config config;
+  PINTLE_RETURN_IF_ERROR(ApplyConfigText(config, text, machine.config_file));
+  const bool has_urls = !config.initial_cluster.empty() || !config.listen_peer_urls.empty() ||
+                        !config.initial_advertise_peer_urls.empty() ||
+                        !config.listen_client_urls.empty() || !config.advertise_client_urls.empty();
+  if (!has_urls || !machine.config.keyring.empty()) return config;
+  return Obstacle("the settings have URLs or an initial-cluster of their own",
+                  absl::StrCat("Remove them, or write this machine's ", machine.config_file,
+                               " yourself, with the line `keyring: ", SettingsDirectoryOf(machine),
+                               "/keyring`."));
+}
+
+// The keyring and the settings come last: with both, the machine counts as set up, and any data as
+// its cluster's. So the data of an earlier single member is moved aside before.
+absl::Status PlanFiles(const Installation& machine, const MachineFiles& files,
+                       const std::optional<JoinRecord>& record, Plan& plan) {
+  PINTLE_ASSIGN_OR_RETURN(const Config config, ParseSettings(machine, files.settings));
+  PINTLE_RETURN_IF_ERROR(CheckWritable(SettingsDirectoryOf(machine)));
+  const auto lock = std::make_shared<DirectoryLock>();
+  PINTLE_RETURN_IF_ERROR(lock->Take(SettingsDirectoryOf(machine)));
+  if (!machine.keyring) {
+    static const auto& no_tls = *new Connector;
+    PINTLE_RETURN_IF_ERROR(
+        PlanStopAndSave(machine, no_tls, {.name = "the cluster"}, true, plan).status());
+    PINTLE_RETURN_IF_ERROR(PlanSettingAside(machine, plan));
+  }
+  if (record) {
+    plan.steps.push_back({absl::StrCat("note in ", JoinRecordPath(machine.config),
+                                       " that this machine is ", record->name),
+                          [&machine, record] { return WriteJoinRecord(machine, *record); }});
+  }
+  std::vector<std::pair<std::string, std::string>> ordered(files.others.begin(),
+                                                           files.others.end());
+  for (const auto& [path, text] : ordered) {
+    if (!IsPresent(path) || base::ReadOrEmpty(path) == text) continue;
+    return Obstacle(path + " differs from the cluster's",
+                    "Move it away, and keep it if another cluster needs it.");
+  }
+  ordered.emplace_back(config.keyring, files.keyring);
+  if (machine.config.keyring.empty()) ordered.emplace_back(machine.config_file, files.settings);
+  for (const auto& file : ordered) {
+    if (base::ReadOrEmpty(file.first) == file.second) continue;
+    plan.steps.push_back({"write " + file.first, [&machine, file, lock] {
+                            return WriteSettingsFile(machine, file.first, file.second);
+                          }});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AskFor(const char* flag, const std::string& question, std::string& value) {
+  if (value.empty() && Prompt(question)) std::getline(std::cin, value);
+  absl::StripAsciiWhitespace(&value);
+  if (!value.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("a new cluster needs ", flag));
+}
+
+absl::StatusOr<std::string> SettingsOfNewCluster(const Installation& machine,
+                                                 ClusterSettings given) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, OwnSettingLines(machine));
+  std::string text = absl::StrJoin(lines, "\n");
+  if (!machine.config.keyring.empty()) return text;
+  constexpr char kRoleFlag[] = "--role store or --role control-plane";
+  PINTLE_RETURN_IF_ERROR(AskFor(
+      kRoleFlag,
+      "Is this a store alone, or a control plane with the Kubernetes API? [store/control-plane] ",
+      given.role));
+  if (given.role != "store" && given.role != "control-plane")
+    return absl::InvalidArgumentError(absl::StrCat("a new cluster needs ", kRoleFlag));
+  if (given.archive.empty()) given.archive = machine.config.archive.url;
+  PINTLE_RETURN_IF_ERROR(AskFor(
+      "--archive, with an s3:// URL, a directory, or none",
+      "Where does the archive go? [s3://BUCKET/PREFIX, a directory, or none] ", given.archive));
+  const std::string directory = SettingsDirectoryOf(machine);
+  const auto set = [&text](const char* key, const std::string& value) {
+    text = WithConfigKey(text, key, YamlQuoted(value));
+  };
+  set("keyring", directory + "/keyring");
+  text = WithConfigKey(text, "api-enabled", given.role == "store" ? "false" : "");
+  set("archive", given.archive);
+  if (given.archive != ArchiveConfig::kNone && machine.config.archive.key_file.empty())
+    set("archive-key-file", directory + "/archive.key");
+  if (!given.archive_credentials_file.empty()) set("archive-credentials-file", directory + "/s3");
+  if (!given.tls_san.empty()) set("tls-san", absl::StrJoin(given.tls_san, ","));
+  // A certificate then names an etcd user, so that a join needs no password once there are users.
+  if (text.find("\nclient-transport-security:") == std::string::npos)
+    text += "client-transport-security: {client-cert-auth: true}\n";
+  return text;
+}
+
+// An empty machine is no evidence that the cluster is new.
+absl::Status CheckArchiveIsEmpty(const Installation& machine, const ArchiveConfig& archive,
+                                 Plan& plan) {
+  if (archive.url == kPackagedArchive && !IsPresent(archive.url)) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<archive::Bucket> bucket,
+                          archive::OpenBucket({.url = archive.url,
+                                               .credentials_file = archive.credentials_file,
+                                               .environment = machine.launch.environment,
+                                               .retry_time = absl::Seconds(5)}));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> series, archive::ListSeries(*bucket));
+  if (series.empty()) return absl::OkStatus();
+  plan.losses.push_back({"the archive holds a cluster, and the new one would not have its data",
+                         "To bring it back, use `pintle snapshot restore` (docs/disasters.md). For "
+                         "another cluster, give another --archive."});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckSettingsAgree(const Installation& machine, const ClusterSettings& settings) {
+  const Config& config = machine.config;
+  if (config.keyring.empty()) return absl::OkStatus();
+  const char* flag = nullptr;
+  if (!settings.role.empty() && (settings.role == "store") == config.api_enabled) flag = "--role";
+  if (!settings.archive.empty() &&
+      archive::DirectoryOf(settings.archive).value_or(settings.archive) != config.archive.url)
+    flag = "--archive";
+  if (!settings.tls_san.empty() && settings.tls_san != config.tls_san) flag = "--tls-san";
+  if (!settings.archive_credentials_file.empty() && config.archive.credentials_file.empty())
+    flag = "--archive-credentials-file";
+  if (flag == nullptr) return absl::OkStatus();
+  return Obstacle(
+      absl::StrCat(machine.config_file, " is already a cluster's, and differs from ", flag),
+      "Leave the flag out, or change the file on every member and restart them in turn.");
+}
+
+absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
+                                           const SetupRequest& request) {
+  MachineFiles files;
+  PINTLE_ASSIGN_OR_RETURN(files.settings, SettingsOfNewCluster(machine, request.settings));
+  PINTLE_ASSIGN_OR_RETURN(Config config, ParseSettings(machine, files.settings));
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<JoinRecord> earlier, ReadJoinRecord(machine.config));
+  const bool has_keyring = IsPresent(config.keyring);
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys, has_keyring
+                                                           ? keyring::ReadKeyring(config.keyring)
+                                                           : keyring::MakeKeyring(absl::Now()));
+  if (!keys.is_shared())
+    return Obstacle(config.keyring + " lists the members of a cluster",
+                    "Start them, or move it away.");
+  files.keyring = keyring::ToText(keys);
+  Plan plan;
+  if (has_keyring && request.others.empty() && !(earlier && earlier->is_unfinished)) {
+    plan.losses.push_back({"this machine has a cluster's keyring, but none of its data",
+                           "Run `pintle cluster join ADDRESS` with a running member's address or, "
+                           "if all are lost, `pintle snapshot restore`."});
+  }
+  if (ArchiveConfig& archive = config.archive; archive.is_enabled()) {
+    if (archive.key_file.empty())
+      return Obstacle("the archive would not be encrypted",
+                      "Set archive-key-file. A missing file is created.");
+    if (!IsPresent(archive.key_file))
+      files.others[archive.key_file] = absl::Base64Escape(crypto::NewSealingKey()) + "\n";
+    if (const std::string& given = request.settings.archive_credentials_file; !given.empty()) {
+      PINTLE_ASSIGN_OR_RETURN(files.others[archive.credentials_file], base::ReadSmallFile(given));
+      archive.credentials_file = given;
+    }
+    PINTLE_RETURN_IF_ERROR(CheckArchiveIsEmpty(machine, archive, plan));
+  }
+  const JoinRecord record{.name = request.name.empty() ? request.hosts[0] : request.name,
+                          .hosts = request.hosts,
+                          .is_unfinished = true};
+  PINTLE_RETURN_IF_ERROR(PlanFiles(machine, files, record, plan));
+  return plan;
+}
+
+absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine,
+                                      const keyring::JoinOffer& offer) {
+  const std::string directory = SettingsDirectoryOf(machine);
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, OwnSettingLines(machine));
+  MachineFiles files{.settings = absl::StrJoin(lines, "\n"), .keyring = offer.keyring};
+  if (machine.config.keyring.empty()) {
+    files.settings =
+        absl::StrReplaceAll(offer.settings, {{offer.directory + "/", directory + "/"}});
+    files.settings = WithConfigKey(files.settings, "keyring", YamlQuoted(directory + "/keyring"));
+    files.settings = WithConfigKey(files.settings, "data-dir", YamlQuoted(machine.config.data_dir));
+    if (!machine.config.wal_dir.empty())
+      files.settings = WithConfigKey(files.settings, "wal-dir", YamlQuoted(machine.config.wal_dir));
+    const std::set<std::string> offered = absl::StrSplit(files.settings, '\n');
+    const auto would_be_lost = [&](const std::string& line) {
+      const std::string text(absl::StripLeadingAsciiWhitespace(line));
+      return !text.empty() && text[0] != '#' && !offered.contains(line) &&
+             !line.starts_with("data-dir:") && !line.starts_with("wal-dir:") &&
+             !line.starts_with("api-audit-log-maxbackup:");
+    };
+    const auto lost = std::ranges::find_if(lines, would_be_lost);
+    if (lost != lines.end() || offer.settings.empty()) {
+      return Obstacle(
+          offer.settings.empty() ? "the member has no configuration file to pass on"
+                                 : absl::StrCat(machine.config_file, " has `", *lost,
+                                                "`, which the cluster's settings lack"),
+          absl::StrCat("Write that file as this member needs it, with the line `keyring: ",
+                       directory, "/keyring`. It is then left alone."));
+    }
+  }
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys,
+                          keyring::ParseKeyring(offer.keyring, "the cluster's keyring"));
+  PINTLE_ASSIGN_OR_RETURN(const Config config, ParseSettings(machine, files.settings));
+  if (const auto own = keyring::ReadKeyring(config.keyring);
+      IsPresent(config.keyring) && (!own.ok() || own->cluster_token != keys.cluster_token)) {
+    return Obstacle(config.keyring + " is not this cluster's",
+                    "Move it away, and keep it if another cluster needs it.");
+  }
+  for (const auto& [name, encoded] : offer.files) {
+    if (name.find('/') != std::string::npos ||
+        !absl::Base64Unescape(encoded, &files.others[absl::StrCat(directory, "/", name)]))
+      return absl::DataLossError("the member has sent an invalid file");
+  }
+  Plan plan;
+  PINTLE_RETURN_IF_ERROR(PlanFiles(machine, files, std::nullopt, plan));
+  return plan;
+}
+
+absl::Status CheckFilesExist(const Installation& machine) {
+  Config config = machine.config;
+  std::vector<std::string*> paths = FileSettingsOf(config);
+  paths.insert(paths.end(), {&config.archive.key_file, &config.archive.credentials_file});
+  for (const std::string* path : paths) {
+    if (path->empty() || keyring::IsMemberCertificate(*path) || IsPresent(*path)) continue;
+    return Obstacle(absl::StrCat("the settings name ", *path, ", which this machine lacks"),
+                    "Copy it from a member, and run this command again.");
+  }
+  return absl::OkStatus();
+}
+
+std::string KeepSafeAdvice(const Installation& machine) {
+  return absl::StrCat(
+      "Keep a copy of ", SettingsDirectoryOf(machine), " away from the machines, and secret. ",
+      machine.config.archive.is_enabled() ? "Without its archive key, nobody can read the archive. "
+                                          : "",
+      "Without its keyring, a restored cluster accepts no earlier certificate.");
+}
+
+}  // namespace pintle::server::cli

@@ -1,0 +1,236 @@
+"""`pintle cluster` and `pintle token` on machines that have only the package's configuration file. There is no systemd here, so the
+test starts a member when its command says so. tests/release/package/guides runs the same commands under systemd."""
+
+import json
+import shutil
+import signal
+import socket
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.e2e.operations.operated_hosts import Host, HostsTest
+from tests.lib import machines
+from tests.lib.deadline import wait_for
+from tests.lib.processes import BINARY, ROOT, main, pintle, run
+
+AT_ONCE = "--timeout=0s"  # asks the other machines once
+STORE = ("--role=store", "--archive=none")
+
+
+class NewHost(Host):
+    def __init__(self, test, number):
+        super().__init__(test, number)
+        self.address = self.machine.address
+        self.reimage()
+
+    def reimage(self):
+        self.process.stop(signal.SIGKILL)
+        shutil.rmtree(self.directory)
+        self.directory.mkdir()
+        packaged = Path(ROOT, "deploy/install/pintle.yaml").read_text(encoding="utf-8")
+        self.config.write_text(packaged.replace("data-dir: /var/lib/pintle\n", f"data-dir: {self.directory}/data\n"))
+
+    def report(self, *arguments):
+        return json.loads(run(*self.machine.inside(BINARY, *arguments, "--json", f"--config-file={self.config}")).stdout)
+
+    def set_up(self, *arguments):
+        """Does what the command's messages say. Returns its last report."""
+        report = self.report("cluster", *arguments)
+        self.process.start()
+        wait_for(f"{self.address} to serve", self.is_member)
+        if any("run this command again" in line for line in report["messages"]):
+            report = self.report("cluster", *arguments)
+        return report
+
+    def is_member(self):
+        members = json.loads(run(*self.machine.inside(BINARY, "status", "--json", f"--config-file={self.config}"), check=False).stdout)
+        return any(each["state"] in ("leader", "follower") and each["name"] == self.address for each in members.get("members", []))
+
+    def create(self, *arguments):
+        """Returns the arguments of the printed command."""
+        return self.set_up("create", f"--address={self.address}", *(arguments or STORE))["command"].split()[2:]
+
+    def ids(self):
+        return {each["name"]: each["id"] for each in self.status()["members"]}
+
+    def settings(self):
+        return {path.name: path.read_text().replace(str(self.directory), "") for path in self.directory.iterdir() if path.is_file()}
+
+
+class ClusterSetup(HostsTest):
+    def hosts(self, *numbers):
+        return [NewHost(self, number) for number in numbers]
+
+    def client_of(self, host):
+        pintle("certs", f"--keyring={host.keyring}", "--etcd-client=client", cwd=self.directory)
+
+    def test_three_commands_and_a_restore(self):
+        m1, m2, m3 = hosts = self.hosts(1, 2, 3)
+        self.assertIn("--role", m1.pintle("cluster", "create", f"--address={m1.address}", status=2))
+        (self.directory / "archive").mkdir()
+        flags = ("--role=control-plane", f"--archive={self.directory}/archive", "--tls-san=lb.example.com")
+        join = m1.create(*flags)
+        self.client_of(m1)
+        for command in ("put key first", "user add root:secret", "user grant-role root root", "auth enable"):
+            m1.etcdctl(*command.split())
+        for host in (m2, m3):
+            host.set_up(*join)
+            self.assertEqual(host.keyring.stat().st_mode & 0o777, 0o600)
+            self.assertIn("lb.example.com", host.certified_hosts())
+        self.assertEqual(m2.settings(), m3.settings())
+        for name in ("keyring", "archive.key"):
+            self.assertEqual(m1.settings()[name], m2.settings()[name])
+        self.assertEqual(m3.value(), "first")
+        self.assertEqual(m3.pintle("kubeconfig").count("server: https://"), 3)
+        self.assertFalse(m1.report("cluster", "create", *flags)["changed"])
+        self.assertFalse(m2.report("cluster", *join)["changed"])
+        self.assertIn("differs from --role", m1.pintle("cluster", "create", "--role=store", status=1))
+        wait_for("the archive", lambda: "equal those" in m1.pintle("archive", "verify", status=None))
+        self.assertFalse(any(b"first" in path.read_bytes() for path in self.directory.glob("archive/**/*") if path.is_file()))
+
+        m4, = self.hosts(4)
+        self.assertIn("the archive holds a cluster", m4.pintle("cluster", "create", f"--address={m4.address}", *flags, status=1))
+        self.assertIn("Stop all members", m1.pintle("snapshot", "restore", "--at=latest", status=1))
+        for host in hosts:
+            host.process.stop()
+        self.assertIn("only member", m2.pintle("snapshot", "restore", "--at=latest"))
+        m2.process.start()
+        m2.wait_for_members(m2.address)
+        self.assertIn("member add", m1.pintle("snapshot", "restore", "--at=latest", status=1))
+        m1.pintle("member", "add")
+        m1.process.start()
+        m2.wait_for_members(m1.address, m2.address)
+        m3.set_up("join", m2.address)
+        self.assertEqual(m3.value(), "first")
+
+    def test_one_command_for_all_machines(self):
+        m1, m2, m3 = hosts = self.hosts(1, 2, 3)
+        token = self.directory / "token"
+        token.write_bytes(b"\xef\xbb\xbf" + pintle("token", "generate").stdout.replace("\n", "\r\n").encode())
+        create = ("create", *(host.address for host in hosts), f"--token-file={token}", *STORE)
+        untouched = m1.settings()
+        self.assertIn("gave up waiting", m1.pintle("cluster", *create, AT_ONCE, status=1))
+        self.assertEqual(m1.settings(), untouched)
+        with ThreadPoolExecutor() as pool:
+            reports = list(pool.map(lambda host: host.set_up(*create), reversed(hosts)))
+        self.assertNotIn(token.read_text(encoding="utf-8-sig").strip(), json.dumps(reports))
+        self.assertEqual(len(m1.ids()), 3)
+        self.client_of(m1)
+        m1.etcdctl("put", "key", "first")
+
+        before = m2.ids()
+        m1.reimage()
+        m1.set_up(*create)
+        self.assertEqual([name for name, now in m2.ids().items() if now != before[name]], [m1.address])
+        self.assertEqual(m1.etcdctl("get", "key", "--print-value-only"), "first\n")
+
+        # Neither a lost disk nor a reimaged machine is a new cluster while the others are down.
+        for host in hosts:
+            host.process.stop()
+        shutil.rmtree(m1.directory / "data")
+        self.assertIn("no list of initial members", run(*m1.machine.inside(BINARY, f"--config-file={m1.config}"), check=False).stderr)
+        self.assertIn("none of its data", m1.pintle("cluster", "create", f"--address={m1.address}", status=1))
+        m1.reimage()
+        self.assertIn("gave up waiting", m1.pintle("cluster", *create, AT_ONCE, status=1))
+
+    def test_only_a_valid_token_gets_the_keyring(self):
+        m1, m2 = self.hosts(1, 2)
+        *join, token = m1.create()
+        self.client_of(m1)
+        untouched = m2.settings()
+
+        def assert_rejected(text):
+            self.assertIn("`pintle token create`", m2.pintle("cluster", *join, text, AT_ONCE, status=1))
+            self.assertEqual(m2.settings(), untouched)
+        self.assertIn("mistyped", m2.pintle("cluster", *join, token[:-1], status=2))
+        assert_rejected(pintle("token", "generate").stdout.strip())
+        self.assertIn("write", m2.pintle("cluster", *join, token, "--dry-run"))
+
+        # The ID is no secret, and gets nothing without the rest.
+        name = token.split(".")[0]
+        probe = run("openssl", "s_client", "-connect", f"{m1.address}:2380", "-psk_identity", name, "-psk", "00" * 32, "-quiet", check=False)
+        self.assertEqual(probe.stdout, "")
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection((m1.address, 6443))
+
+        key = "/pintle/join-tokens/" + name
+        stored = m1.etcdctl("get", key, "--print-value-only", text=False)[:-1]
+        self.assertEqual([each["id"] for each in m1.report("token", "list")["tokens"]], [name])
+        self.assertIn("no token with that ID", m1.pintle("token", "revoke", "0" * 8, status=1))
+        self.assertEqual([m1.report("token", "revoke", token)["changed"] for _ in range(2)], [True, False])
+        assert_rejected(token)
+        m1.etcdctl("put", key, stdin=stored, text=False)
+        self.assertFalse(m1.report("cluster", "create", f"--token={token}")["changed"])
+        assert_rejected(token)
+
+        m1.pintle("token", "create", f"--token={token}", "--ttl=1s")
+        wait_for("the expiry", lambda: not m1.report("token", "list")["tokens"])
+        assert_rejected(token)
+        m1.pintle("token", "create", f"--token={token}")
+        m2.set_up(*join, token)
+
+    def test_the_operators_settings_are_never_dropped(self):
+        m1, m2 = self.hosts(1, 2)
+        packaged = m1.config.read_text()
+        m1.config.write_text(packaged.replace("http://localhost:2379", "http://0.0.0.0:2379"))
+        self.assertIn("URLs", m1.pintle("cluster", "create", f"--address={m1.address}", *STORE, status=1))
+        m1.config.write_text(packaged)
+        m1.process.start()
+        wait_for("the single member", lambda: m1.status().get("quorum"))
+        m1.process.stop()
+        join = m1.create()
+        self.assertTrue(list(m1.directory.glob("data/set-aside-*/member")))
+
+        m2.config.write_text(m2.config.read_text() + "quota-backend-bytes: 1000000\n")
+        self.assertIn("quota-backend-bytes", m2.pintle("cluster", *join, status=1))
+        own = f"keyring: {m2.keyring}\ndata-dir: {m2.directory}/data\napi-enabled: false\n"
+        m2.config.write_text(own)
+        pintle("certs", "--shared", f"--out={m2.directory}")
+        self.assertIn("is not this cluster's", m2.pintle("cluster", *join, status=1))
+        m2.keyring.unlink()
+        m2.set_up(*join)
+        self.assertEqual(m2.config.read_text(), own)
+
+    @unittest.skipUnless(shutil.which("strace"), "needs strace")
+    def test_a_killed_command_can_be_repeated(self):
+        m1, m2 = self.hosts(1, 2)
+
+        def kill_at_each_rename(host, *arguments):
+            for count in range(1, 30):
+                host.reimage()
+                done = run(*host.machine.inside("strace", "-o", "/dev/null", "-e", "trace=/^rename", "-e",
+                                                f"inject=/^rename:signal=KILL:when={count}", BINARY, "cluster", *arguments,
+                                                f"--config-file={host.config}"), check=False)
+                if done.returncode == 0:
+                    self.assertGreater(count, 3)
+                    return
+                yield
+            self.fail("the command never ended")
+        for _ in kill_at_each_rename(m1, "create", f"--address={m1.address}", *STORE):
+            m1.pintle("cluster", "create", f"--address={m1.address}", *STORE)
+        join = m1.create()
+        self.client_of(m1)
+        for _ in kill_at_each_rename(m2, *join):
+            m2.pintle("cluster", *join)
+            m1.etcdctl("put", "key", "written")
+        m2.set_up(*join)
+        self.assertEqual(len(m1.ids()), 2)
+
+    def test_a_cluster_with_listed_keyrings_takes_tokens(self):
+        m1, _, m3 = self.start_cluster()
+        m4, = self.hosts(4)
+        root = "--user=root:secret"
+        join = m1.pintle("token", "create", root).splitlines()[-1].split()[2:]
+        m3.process.stop(signal.SIGKILL)
+        m4.set_up(*join, root, f"--address={m4.address}")
+        self.assertEqual(m4.value(), "first")
+        self.assertIn("api.example.com", m4.certified_hosts())
+        m4.process.stop()
+        self.assertIn("--alone", m4.pintle("snapshot", "restore", __file__, status=1))
+
+
+if __name__ == "__main__":
+    if machines.can_make_them():
+        machines.enter()
+    main()
