@@ -36,13 +36,21 @@ namespace {
 // Members that are restored with different lists do not form a cluster.
 absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector,
                                 const Config& restored) {
-  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (installation.keyring && restored.initial_cluster.size() == 1 && (!survey.ok() || !survey->HasQuorum())) {
+    // A member that was restored alone has the same CA, but may have another cluster ID.
+    std::vector<std::string> urls = NotedPeerUrls(installation.config);
+    std::erase_if(urls, [](const std::string& url) { return !url.starts_with("https:"); });
+    survey = TakeSurvey(connector, urls, 0);
+  }
   if (!survey.ok() || !survey->HasQuorum()) return absl::OkStatus();
   for (const MemberReport& report : survey->members) {
     const auto is_listed = [&](const InitialMember& listed) {
       return std::ranges::is_permutation(listed.peer_urls, report.member.peer_urls);
     };
-    const bool own = survey->members.size() == 1 && installation.config.is_listed;
+    const auto identity = IdentityOf(installation.config);
+    const bool own = survey->members.size() == 1 &&
+                     (!installation.keyring || (identity && survey->FindByData(*identity) != nullptr));
     if (own || std::ranges::any_of(restored.initial_cluster, is_listed)) continue;
     return Obstacle(absl::StrCat("the running cluster has the member ", report.label(),
                                  ", which the restored cluster would not have"),

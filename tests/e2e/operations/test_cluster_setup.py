@@ -222,7 +222,8 @@ class ClusterSetup(HostsTest):
         m4, = self.hosts(4)
         root = "--user=root:secret"
         join = m1.pintle("token", "create", root).splitlines()[-1].split()[2:]
-        m3.process.stop(signal.SIGKILL)
+        m3.process.stop()
+        m1.pintle("member", "remove", "m3", root)
         m4.set_up(*join, root, f"--address={m4.address}")
         self.assertEqual(m4.value(), "first")
         self.assertIn("api.example.com", m4.certified_hosts())
