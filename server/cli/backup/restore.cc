@@ -37,7 +37,8 @@ namespace {
 absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector,
                                 const Config& restored) {
   absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
-  if (installation.keyring && restored.initial_cluster.size() == 1 && (!survey.ok() || !survey->HasQuorum())) {
+  if (installation.keyring && restored.initial_cluster.size() == 1 &&
+      (!survey.ok() || !survey->HasQuorum())) {
     // A member that was restored alone has the same CA, but may have another cluster ID.
     std::vector<std::string> urls = NotedPeerUrls(installation.config);
     std::erase_if(urls, [](const std::string& url) { return !url.starts_with("https:"); });
@@ -49,8 +50,9 @@ absl::Status CheckListIsCurrent(const Installation& installation, const Connecto
       return std::ranges::is_permutation(listed.peer_urls, report.member.peer_urls);
     };
     const auto identity = IdentityOf(installation.config);
-    const bool own = survey->members.size() == 1 &&
-                     (!installation.keyring || (identity && survey->FindByData(*identity) != nullptr));
+    const bool own =
+        survey->members.size() == 1 &&
+        (!installation.keyring || (identity && survey->FindByData(*identity) != nullptr));
     if (own || std::ranges::any_of(restored.initial_cluster, is_listed)) continue;
     return Obstacle(absl::StrCat("the running cluster has the member ", report.label(),
                                  ", which the restored cluster would not have"),
