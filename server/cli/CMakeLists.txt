@@ -1,5 +1,6 @@
 pintle_sources(pintle_server
   COLD
+    backup/backup_place.cc
     backup/new_member.cc
     backup/restore.cc
     backup/save.cc

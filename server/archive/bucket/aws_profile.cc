@@ -109,7 +109,10 @@ std::vector<std::string> SharedAwsFiles(const std::vector<std::string>& environm
 }
 
 absl::StatusOr<AwsProfile> CheckedAwsProfile(AwsProfile profile, const std::string& source) {
-  if (profile.HasKey() || !profile.Get("credential_process").empty()) return profile;
+  if (!profile.HasKey() && profile.HasWebIdentity() && profile.Get("role_arn").empty())
+    return absl::FailedPreconditionError(source + " has a web identity token, but no role ARN");
+  if (profile.HasKey() || profile.HasWebIdentity() || !profile.Get("credential_process").empty())
+    return profile;
   for (const char* name : {"role_arn", "sso_session", "sso_start_url"}) {
     if (profile.Get(name).empty()) continue;
     return absl::FailedPreconditionError(
@@ -126,6 +129,13 @@ absl::StatusOr<AwsProfile> AwsProfileOfVariables(const std::vector<std::string>&
   AwsProfile profile;
   for (const char* name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"})
     profile.settings[AwsSettingName(name)] = {VariableIn(environment, name)};
+  // Half a key is a mistake, which a role must not hide.
+  if (profile.Get("access_key_id").empty() &&
+      !VariableIn(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").empty()) {
+    for (const char* name :
+         {"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN", "AWS_ROLE_SESSION_NAME"})
+      profile.settings[AwsSettingName(name)] = {VariableIn(environment, name)};
+  }
   return CheckedAwsProfile(std::move(profile), "the environment");
 }
 
@@ -141,9 +151,18 @@ std::string VariableIn(const std::vector<std::string>& environment, std::string_
   return value;
 }
 
+std::string FirstVariableIn(const std::vector<std::string>& environment,
+                            std::initializer_list<const char*> names) {
+  for (const char* name : names) {
+    if (std::string value = VariableIn(environment, name); !value.empty()) return value;
+  }
+  return "";
+}
+
 absl::StatusOr<AwsProfile> AwsProfile::Read(const std::string& file,
                                             const std::vector<std::string>& environment) {
-  if (file.empty() && !VariableIn(environment, "AWS_ACCESS_KEY_ID").empty())
+  if (file.empty() &&
+      !FirstVariableIn(environment, {"AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"}).empty())
     return AwsProfileOfVariables(environment);
   const auto paths = file.empty() ? SharedAwsFiles(environment) : std::vector<std::string>{file};
   if (paths.empty()) return AwsProfileOfVariables(environment);

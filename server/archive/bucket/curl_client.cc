@@ -11,6 +11,7 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "base/system_cas.h"
+#include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/bucket.h"
 
 namespace pintle::server::archive {
@@ -109,17 +110,20 @@ std::string CurlClient::Response::Header(const std::string& name) const {
   return found == headers.end() ? "" : found->second;
 }
 
-absl::StatusOr<std::unique_ptr<CurlClient>> CurlClient::Create(std::string ca_file) {
+absl::StatusOr<std::unique_ptr<CurlClient>> CurlClient::Create(
+    std::string ca_file, std::vector<std::string> environment) {
   static auto& mutex = *new base::Mutex;
   static auto& loaded = *new absl::StatusOr<Library>;
   const base::MutexLock lock(mutex);
   if (!loaded.ok()) loaded = Library::Load();
   PINTLE_RETURN_IF_ERROR(loaded.status());
-  return std::unique_ptr<CurlClient>(new CurlClient(*loaded, std::move(ca_file)));
+  return std::unique_ptr<CurlClient>(
+      new CurlClient(*loaded, std::move(ca_file), std::move(environment)));
 }
 
-CurlClient::CurlClient(const Library& curl, std::string ca_file)
-    : curl_(curl), ca_file_(std::move(ca_file)) {}
+CurlClient::CurlClient(const Library& curl, std::string ca_file,
+                       std::vector<std::string> environment)
+    : curl_(curl), ca_file_(std::move(ca_file)), environment_(std::move(environment)) {}
 
 CurlClient::~CurlClient() {
   for (void* handle : idle_handles_) curl_.cleanup(handle);
@@ -131,6 +135,17 @@ void* CurlClient::TakeHandle() {
   void* const handle = idle_handles_.back();
   idle_handles_.pop_back();
   return handle;
+}
+
+// By libcurl's own rules, which ignore HTTP_PROXY. An empty value keeps it from reading ours.
+void CurlClient::SetProxy(void* handle, const std::string& url) {
+  const std::string proxy =
+      url.starts_with("https:")
+          ? FirstVariableIn(environment_, {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"})
+          : FirstVariableIn(environment_, {"http_proxy", "all_proxy", "ALL_PROXY"});
+  curl_.set(handle, CURLOPT_PROXY, proxy.c_str());
+  curl_.set(handle, CURLOPT_NOPROXY,
+            FirstVariableIn(environment_, {"no_proxy", "NO_PROXY"}).c_str());
 }
 
 void CurlClient::SetLimits(void* handle, const std::atomic<bool>& is_cancelled) {
@@ -148,7 +163,7 @@ absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
                                                       const std::atomic<bool>& is_cancelled) {
   void* const handle = TakeHandle();
   if (handle == nullptr) return absl::ResourceExhaustedError("libcurl has no memory");
-  if (request.method == "PUT") {
+  if (request.method == "PUT" || request.method == "POST") {
     curl_.set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     curl_.set(handle, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
   }
@@ -159,6 +174,7 @@ absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
   Response response;
   std::array<char, CURL_ERROR_SIZE> error{};
   SetLimits(handle, is_cancelled);
+  SetProxy(handle, request.url);
   curl_.set(handle, CURLOPT_URL, request.url.c_str());
   curl_.set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
   curl_.set(handle, CURLOPT_HTTPHEADER, headers);

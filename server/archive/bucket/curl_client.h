@@ -32,8 +32,10 @@ class CurlClient {
     std::string Header(const std::string& name) const;
   };
 
-  // `ca_file`: empty for the system's CAs.
-  static absl::StatusOr<std::unique_ptr<CurlClient>> Create(std::string ca_file);
+  // `ca_file`: empty for the system's CAs. The proxy variables are those of `environment`, not
+  // this process's.
+  static absl::StatusOr<std::unique_ptr<CurlClient>> Create(std::string ca_file,
+                                                            std::vector<std::string> environment);
   ~CurlClient();
   CurlClient(const CurlClient&) = delete;
   CurlClient& operator=(const CurlClient&) = delete;
@@ -45,12 +47,14 @@ class CurlClient {
  private:
   struct Library;
 
-  CurlClient(const Library& curl, std::string ca_file);
+  CurlClient(const Library& curl, std::string ca_file, std::vector<std::string> environment);
   void* TakeHandle();
+  void SetProxy(void* handle, const std::string& url);
   void SetLimits(void* handle, const std::atomic<bool>& is_cancelled);
 
   const Library& curl_;
   const std::string ca_file_;
+  const std::vector<std::string> environment_;
   base::Mutex mutex_;
   std::vector<void*> idle_handles_ ABSL_GUARDED_BY(mutex_);  // each keeps its connection
 };

@@ -37,10 +37,8 @@ const char* DomainOfPartition(const std::string& region) {
 S3Parameters DefaultS3Parameters(const std::vector<std::string>& environment,
                                  const AwsProfile& profile) {
   const auto first = [&](std::initializer_list<const char*> variables, const char* setting) {
-    for (const char* name : variables) {
-      if (std::string value = VariableIn(environment, name); !value.empty()) return value;
-    }
-    return profile.Get(setting);
+    const std::string value = FirstVariableIn(environment, variables);
+    return value.empty() ? profile.Get(setting) : value;
   };
   return {{"endpoint", first({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "endpoint_url")},
           {"region", first({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region")},
@@ -134,6 +132,7 @@ absl::StatusOr<S3Address> S3Address::Parse(const std::string& url,
   const std::vector<std::string> parts = absl::StrSplit(halves.first, '/', absl::SkipEmpty());
   if (parts.empty() || halves.first.starts_with('/')) return BadArchiveUrl("it names no bucket");
   S3Parameters parameters = DefaultS3Parameters(environment, profile);
+  std::string own_region = parameters["region"];  // the bucket may be in another
   PINTLE_RETURN_IF_ERROR(ReadS3Query(halves.second, parameters));
   S3Address address;
   address.bucket = parts.front();
@@ -144,6 +143,10 @@ absl::StatusOr<S3Address> S3Address::Parse(const std::string& url,
   }
   address.region = parameters["region"].empty() ? "us-east-1" : parameters["region"];
   if (!IsRegionName(address.region)) return BadArchiveUrl("the region is malformed");
+  if (!IsRegionName(own_region)) own_region = address.region;
+  address.sts_url = FirstVariableIn(environment, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
+  if (address.sts_url.empty())
+    address.sts_url = absl::StrCat("https://sts.", own_region, ".", DomainOfPartition(own_region));
   address.ca_file = parameters["ca-file"];
   PINTLE_RETURN_IF_ERROR(SetEndpoint(parameters["endpoint"], address.endpoint));
   PINTLE_RETURN_IF_ERROR(SetAddressing(parameters["addressing"], profile, address));

@@ -41,6 +41,7 @@ struct S3Address {
   std::string region;
   Root endpoint{"https://", "", "/"};  // without a host: Amazon's
   bool has_bucket_in_host = false;
+  std::string sts_url;  // where a web identity gets its credentials
   std::string ca_file;
   std::map<std::string, std::string> upload_headers;
 };

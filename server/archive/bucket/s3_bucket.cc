@@ -17,6 +17,8 @@
 namespace pintle::server::archive {
 namespace {
 
+constexpr size_t kPartBytes = size_t{32} << 20;  // S3 takes 10,000 parts
+
 void AddListedEntries(const XmlTexts& page, const std::string& prefix, Listing& listing) {
   Listing::File file;
   for (const auto& [path, text] : page) {
@@ -31,17 +33,43 @@ void AddListedEntries(const XmlTexts& page, const std::string& prefix, Listing& 
   }
 }
 
-class S3Bucket final : public Bucket {
+class S3Bucket final : public ObjectBucket {
  public:
   explicit S3Bucket(std::unique_ptr<S3Client> client) : client_(std::move(client)) {}
 
   absl::Status Put(const std::string& path, std::string_view bytes) override {
-    S3Request request{"PUT", KeyOf(path), {}, client_->address().upload_headers, bytes};
-    request.headers["content-type"] = "application/octet-stream";
-    // Object Lock requires it, and some servers check no other hash.
-    if (const std::string md5 = crypto::Md5(bytes); !md5.empty())
-      request.headers["content-md5"] = absl::Base64Escape(md5);
-    return client_->Send(request).status();
+    return Upload({"PUT", KeyOf(path), {}, client_->address().upload_headers, bytes}).status();
+  }
+
+  absl::Status PutInParts(const std::string& path,
+                          absl::FunctionRef<absl::Status(Write)> produce) override {
+    Multipart upload{KeyOf(path)};
+    std::string part;
+    part.reserve(kPartBytes);
+    absl::Status done = produce([&](uint64_t, std::string_view bytes) {
+      if (part.size() + bytes.size() > kPartBytes) PINTLE_RETURN_IF_ERROR(SendPart(upload, part));
+      part += bytes;
+      return absl::OkStatus();
+    });
+    if (upload.id.empty()) return done.ok() ? Put(path, part) : done;
+    if (done.ok()) done = SendPart(upload, part);
+    if (done.ok()) done = Complete(upload);
+    if (!done.ok()) client_->Send({"DELETE", upload.key, {{"uploadId", upload.id}}}).IgnoreError();
+    return done;
+  }
+
+  absl::Status GetInParts(const std::string& path, Write write) override {
+    for (uint64_t offset = 0, size = 1; offset < size;) {
+      const std::string range = absl::StrCat("bytes=", offset, "-", offset + kPartBytes - 1);
+      PINTLE_ASSIGN_OR_RETURN(S3Client::Response part,
+                              client_->Send({"GET", KeyOf(path), {}, {{"range", range}}}));
+      PINTLE_RETURN_IF_ERROR(write(offset, part.body));
+      offset += part.body.size();
+      // Without the header, the server has sent the whole object.
+      const std::string& sent = part.headers["content-range"];
+      if (part.body.empty() || !absl::SimpleAtoi(sent.substr(sent.find('/') + 1), &size)) break;
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<std::string> Get(const std::string& path) override {
@@ -74,6 +102,51 @@ class S3Bucket final : public Bucket {
   bool LeavesMachine() override { return !client_->address().IsLoopback(); }
 
  private:
+  struct Multipart {
+    std::string key;
+    std::string id{};     // empty: it has not begun
+    std::string parts{};  // in XML
+    int count = 0;
+  };
+
+  absl::StatusOr<S3Client::Response> Upload(S3Request request) {
+    request.headers["content-type"] = "application/octet-stream";
+    // Object Lock requires it, and some servers check no other hash.
+    if (const std::string md5 = crypto::Md5(request.body); !md5.empty())
+      request.headers["content-md5"] = absl::Base64Escape(md5);
+    return client_->Send(request);
+  }
+
+  // Empties `bytes`.
+  absl::Status SendPart(Multipart& upload, std::string& bytes) {
+    if (upload.id.empty()) {
+      PINTLE_ASSIGN_OR_RETURN(
+          const auto begun,
+          Upload({"POST", upload.key, {{"uploads", ""}}, client_->address().upload_headers}));
+      upload.id = XmlTextAt(begun.xml, "/InitiateMultipartUploadResult/UploadId");
+      if (upload.id.empty())
+        return absl::UnavailableError("the server has begun no multipart upload");
+    }
+    const std::string number = absl::StrCat(++upload.count);
+    PINTLE_ASSIGN_OR_RETURN(
+        auto sent,
+        Upload({"PUT", upload.key, {{"partNumber", number}, {"uploadId", upload.id}}, {}, bytes}));
+    absl::StrAppend(&upload.parts, "<Part><PartNumber>", number, "</PartNumber><ETag>",
+                    sent.headers["etag"], "</ETag></Part>");
+    bytes.clear();
+    return absl::OkStatus();
+  }
+
+  absl::Status Complete(const Multipart& upload) {
+    const std::string list =
+        "<CompleteMultipartUpload>" + upload.parts + "</CompleteMultipartUpload>";
+    PINTLE_ASSIGN_OR_RETURN(const auto ended,
+                            Upload({"POST", upload.key, {{"uploadId", upload.id}}, {}, list}));
+    // S3 sends the status before it has joined the parts.
+    if (HasXmlRoot(ended.xml, "/CompleteMultipartUploadResult")) return absl::OkStatus();
+    return absl::UnavailableError("the server has not confirmed the multipart upload");
+  }
+
   std::string KeyOf(const std::string& path) const { return client_->address().prefix + path; }
 
   absl::StatusOr<XmlTexts> ListPage(const std::string& prefix, const std::string& token) {
@@ -89,13 +162,14 @@ class S3Bucket final : public Bucket {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const Location& location) {
+absl::StatusOr<std::unique_ptr<ObjectBucket>> OpenS3Bucket(const Location& location) {
   absl::StatusOr<AwsProfile> profile =
       AwsProfile::Read(location.credentials_file, location.environment);
   PINTLE_ASSIGN_OR_RETURN(S3Address address, S3Address::Parse(location.url, location.environment,
                                                               profile.value_or(AwsProfile())));
   PINTLE_RETURN_IF_ERROR(profile.status());
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<CurlClient> curl, CurlClient::Create(address.ca_file));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<CurlClient> curl,
+                          CurlClient::Create(address.ca_file, location.environment));
   return std::make_unique<S3Bucket>(std::make_unique<S3Client>(
       location, std::move(address), *std::move(profile), std::move(curl)));
 }

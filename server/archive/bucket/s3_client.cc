@@ -15,7 +15,7 @@ S3Client::S3Client(const Location& location, S3Address address, AwsProfile profi
     : location_(location),
       address_(std::move(address)),
       curl_(std::move(curl)),
-      credentials_(location, std::move(profile), is_cancelled_),
+      credentials_(location, std::move(profile), is_cancelled_, {curl_.get(), address_.sts_url}),
       signing_{address_.region} {}
 
 absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
@@ -65,8 +65,11 @@ std::optional<S3Failure> S3Client::Attempt(S3Request request, const Signing& use
   if (is_cancelled_) return S3Failure{"stopping"};
   const absl::StatusOr<S3Credentials> credentials =
       credentials_.Get(absl::Now() + used.clock_offset, base::MonotonicNow());
-  if (!credentials.ok())
-    return S3Failure{std::string(credentials.status().message()), S3Failure::Retry::kIfEverWorked};
+  if (!credentials.ok()) {
+    return S3Failure{std::string(credentials.status().message()),
+                     absl::IsUnavailable(credentials.status()) ? S3Failure::Retry::kBriefly
+                                                               : S3Failure::Retry::kIfEverWorked};
+  }
   const bool is_listing = request.path.empty();
   const S3Address::Root root = address_.RootIn(used.region);
   const absl::Time date = absl::Now() + used.clock_offset;
@@ -82,6 +85,7 @@ std::optional<S3Failure> S3Client::Attempt(S3Request request, const Signing& use
   std::optional<S3Failure> failure = S3Failure::OfResponse(*received, response.xml, date);
   if (failure && failure->rejects_credentials) credentials_.Reject(*credentials);
   response.body = std::move(received->body);
+  response.headers = std::move(received->headers);
   if (failure || !is_listing || HasXmlRoot(response.xml, "/ListBucketResult")) return failure;
   const bool is_cut = response.body.empty() || absl::StrContains(response.body, "<ListBucket");
   return S3Failure{"the server did not respond with an S3 listing",

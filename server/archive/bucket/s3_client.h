@@ -23,6 +23,7 @@ class S3Client {
   struct Response {
     std::string body;
     XmlTexts xml;  // empty: the body is something else
+    std::map<std::string, std::string> headers;
   };
 
   S3Client(const Location& location, S3Address address, AwsProfile profile,

@@ -10,12 +10,17 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/bounded_json.h"
 #include "base/monotonic_clock.h"
+#include "base/percent.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/archive/bucket/s3_xml.h"
 #include "server/archive/setting_lines.h"
 #include "server/storage/descriptor.h"
 
@@ -62,7 +67,7 @@ absl::Status SetCredentialCommand(const std::string& text, base::Program& progra
 }
 
 // The owner of its file. The directory's owner may have put one of root's there since it was read.
-absl::StatusOr<uid_t> AuthorOfCommand(const AwsProfile::Setting& command) {
+absl::StatusOr<uid_t> AuthorOfSetting(const std::string& name, const AwsProfile::Setting& command) {
   const storage::Descriptor opened(open(command.file.c_str(), O_PATH | O_CLOEXEC));
   struct stat file {};
   if (!opened.valid() || fstat(opened.get(), &file) != 0)
@@ -74,11 +79,43 @@ absl::StatusOr<uid_t> AuthorOfCommand(const AwsProfile::Setting& command) {
   if (!S_ISREG(file.st_mode)) return absl::FailedPreconditionError("it is not in a regular file");
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSettingLines(opened.path()));
   for (const std::string& line : lines) {
-    if (absl::StrContains(absl::AsciiStrToLower(line), "credential_process") &&
-        line.substr(line.find_first_of("=:") + 1) == command.value)
+    const std::string value = line.substr(line.find_first_of("=:") + 1);
+    // Only a command keeps its quotes and spaces.
+    if (absl::StrContains(absl::AsciiStrToLower(line), name) &&
+        (name == "credential_process" ? value == command.value
+                                      : absl::StrContains(value, command.value)))
       return file.st_uid;
   }
   return absl::AbortedError("the file was replaced");
+}
+
+// As whom root acts on a setting: whoever can edit its file or set the variables must not become
+// root through them. nullopt: as this process.
+absl::StatusOr<std::optional<uid_t>> UserOfSetting(const std::string& name,
+                                                   const AwsProfile::Setting& setting, uid_t user) {
+  if (geteuid() != 0) return std::nullopt;
+  if (user == 0 && !setting.file.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(user, AuthorOfSetting(name, setting));
+  }
+  return user == 0 ? std::nullopt : std::optional(user);
+}
+
+absl::StatusOr<std::string> ReadWebIdentityToken(const AwsProfile& profile, uid_t settings_owner) {
+  constexpr size_t kMaxTokenBytes = size_t{64} << 10;
+  const std::string name = "web_identity_token_file";
+  const std::string path = profile.Get(name);
+  PINTLE_ASSIGN_OR_RETURN(const auto user,
+                          UserOfSetting(name, profile.settings.at(name), settings_owner));
+  PINTLE_ASSIGN_OR_RETURN(std::string token,
+                          !user ? base::ReadSmallFile(path, kMaxTokenBytes)
+                                : base::RunProgram({.arguments = {"cat", "--", path},
+                                                    .environment = std::vector<std::string>(),
+                                                    .timeout = absl::Seconds(10),
+                                                    .max_output_bytes = kMaxTokenBytes,
+                                                    .user = user}));
+  absl::StripAsciiWhitespace(&token);
+  if (token.empty()) return absl::FailedPreconditionError(path + " is empty");
+  return token;
 }
 
 // They become headers.
@@ -119,8 +156,8 @@ absl::StatusOr<PrintedCredentials> ParsePrintedCredentials(const std::string& ou
 }  // namespace
 
 CredentialSource::CredentialSource(Location location, AwsProfile first,
-                                   const std::atomic<bool>& is_cancelled)
-    : location_(std::move(location)), is_cancelled_(is_cancelled) {
+                                   const std::atomic<bool>& is_cancelled, Sts sts)
+    : location_(std::move(location)), is_cancelled_(is_cancelled), sts_(std::move(sts)) {
   struct stat file {};
   if (stat(location_.credentials_file.c_str(), &file) == 0 && !S_ISREG(file.st_mode))
     piped_profile_ = std::move(first);
@@ -135,19 +172,26 @@ absl::StatusOr<S3Credentials> CredentialSource::Get(absl::Time date, absl::Time 
     return CheckedCredentials({profile.Get("access_key_id"), profile.Get("secret_access_key"),
                                profile.Get("session_token")});
   }
-  const AwsProfile::Setting& command = profile.settings.at("credential_process");
+  const bool is_role = profile.HasWebIdentity();
+  const AwsProfile::Setting& origin =
+      profile.settings.at(is_role ? "role_arn" : "credential_process");
   const base::MutexLock lock(mutex_);
-  if (std::exchange(command_, command.value) != command.value)
+  if (std::exchange(origin_, origin.value) != origin.value)
     renewal_ = expiry_ = absl::InfinitePast();
   if (now < renewal_) return printed_;
   const absl::Time started = base::MonotonicNow();
-  const absl::Status renewed = Renew(command, date, now);
+  const absl::Status renewed = Renew(profile, date, now);
   if (renewed.ok()) return printed_;
   now += base::MonotonicNow() - started;
   renewal_ = std::clamp(expiry_, now + absl::Seconds(1), now + absl::Seconds(30));
   if (now >= expiry_) {
-    printed_ = absl::FailedPreconditionError(
-        absl::StrCat("the credential_process of ", command.file, ": ", renewed.message()));
+    printed_ =
+        is_role ? absl::Status(
+                      absl::IsUnavailable(renewed) ? renewed.code()
+                                                   : absl::StatusCode::kFailedPrecondition,
+                      absl::StrCat("the web identity for ", origin.value, ": ", renewed.message()))
+                : absl::FailedPreconditionError(absl::StrCat("the credential_process of ",
+                                                             origin.file, ": ", renewed.message()));
   }
   return printed_;
 }
@@ -157,10 +201,12 @@ void CredentialSource::Reject(const S3Credentials& credentials) {
   if (printed_.ok() && *printed_ == credentials) renewal_ = expiry_ = absl::InfinitePast();
 }
 
-absl::Status CredentialSource::Renew(const AwsProfile::Setting& command, absl::Time date,
-                                     absl::Time now) {
+absl::Status CredentialSource::Renew(const AwsProfile& profile, absl::Time date, absl::Time now) {
   constexpr absl::Duration kRenewedAhead = absl::Minutes(5);
-  PINTLE_ASSIGN_OR_RETURN(const std::string output, RunProcess(command));
+  PINTLE_ASSIGN_OR_RETURN(const std::string output,
+                          profile.HasWebIdentity()
+                              ? AssumeRole(profile)
+                              : RunProcess(profile.settings.at("credential_process")));
   PINTLE_ASSIGN_OR_RETURN(PrintedCredentials printed, ParsePrintedCredentials(output));
   // If they seem to have expired, this machine's clock may be wrong: the server decides.
   const absl::Duration life = std::max(printed.expiration - date, absl::Seconds(2));
@@ -168,6 +214,42 @@ absl::Status CredentialSource::Renew(const AwsProfile::Setting& command, absl::T
   expiry_ = now + life;
   renewal_ = expiry_ - std::min(kRenewedAhead, life / 2);
   return absl::OkStatus();
+}
+
+// Returns the credentials as a credential_process would print them. The request is not signed.
+absl::StatusOr<std::string> CredentialSource::AssumeRole(const AwsProfile& profile) const {
+  if (!sts_.url.starts_with("https://") && !sts_.url.starts_with("http://"))
+    return absl::InvalidArgumentError("the endpoint of STS must begin with https:// or http://");
+  // Its file is replaced before the token expires.
+  PINTLE_ASSIGN_OR_RETURN(const std::string token,
+                          ReadWebIdentityToken(profile, location_.settings_owner));
+  const std::string session = profile.Get("role_session_name");
+  const std::string form =
+      absl::StrCat("Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=",
+                   base::PercentEncode(profile.Get("role_arn")),
+                   "&RoleSessionName=", base::PercentEncode(session.empty() ? "pintle" : session),
+                   "&WebIdentityToken=", base::PercentEncode(token));
+  const auto response = sts_.client->Send({"POST", sts_.url, {}, form}, is_cancelled_);
+  if (!response.ok())
+    return absl::UnavailableError(absl::StrCat(sts_.url, ": ", response.status().message()));
+  const XmlTexts xml = ParseXml(response->body);
+  if (response->status != 200) {
+    const std::string code = XmlTextAt(xml, "/ErrorResponse/Error/Code");
+    const std::string said = absl::StrReplaceAll(
+        code + " " + XmlTextAt(xml, "/ErrorResponse/Error/Message"), {{token, "(the token)"}});
+    const bool may_pass = response->status >= 500 || response->status == 429 ||
+                          code == "Throttling" || code == "IDPCommunicationError";
+    return absl::Status(
+        may_pass ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
+        absl::StrCat(sts_.url, ": status ", response->status, " ",
+                     absl::CEscape(said.substr(0, 300))));
+  }
+  const std::string path =
+      "/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/";
+  nlohmann::json printed = {{"Version", 1}};
+  for (const char* name : {"AccessKeyId", "SecretAccessKey", "SessionToken", "Expiration"})
+    printed[name] = XmlTextAt(xml, path + name);
+  return printed.dump();
 }
 
 absl::StatusOr<std::string> CredentialSource::RunProcess(const AwsProfile::Setting& command) const {
@@ -178,12 +260,8 @@ absl::StatusOr<std::string> CredentialSource::RunProcess(const AwsProfile::Setti
   // The program must not take the member's place with systemd.
   std::erase_if(*program.environment,
                 [](const std::string& each) { return each.starts_with("NOTIFY_SOCKET="); });
-  // Whoever can edit the file or set the variables must not become root through them.
-  uid_t user = location_.settings_owner;
-  if (geteuid() == 0 && user == 0) {
-    PINTLE_ASSIGN_OR_RETURN(user, AuthorOfCommand(command));
-  }
-  if (geteuid() == 0 && user != 0) program.user = user;
+  PINTLE_ASSIGN_OR_RETURN(program.user,
+                          UserOfSetting("credential_process", command, location_.settings_owner));
   program.is_interactive = location_.may_prompt && !program.user;  // not at root's terminal
   program.timeout = absl::Seconds(program.is_interactive ? 120 : 30);
   return base::RunProgram(std::move(program));

@@ -4,15 +4,17 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <iostream>
+#include <cstdio>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "base/address.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
+#include "server/cli/backup/backup_place.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
@@ -35,7 +37,9 @@ std::optional<std::string> WhyBackupMayBeStale(Client& client) {
                       read.message(), "), so the backup may lack acknowledged writes");
 }
 
-absl::StatusOr<int64_t> RevisionOfBackup(const std::string& path) {
+absl::StatusOr<int64_t> RevisionOfBackup(const BackupPlace& place) {
+  std::unique_ptr<Scratch> scratch;
+  PINTLE_ASSIGN_OR_RETURN(const std::string path, place.Fetch(scratch));
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
                           backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped));
@@ -44,14 +48,15 @@ absl::StatusOr<int64_t> RevisionOfBackup(const std::string& path) {
   return status.store_revision;
 }
 
-absl::Status CheckReplacesNoNewerBackup(Client& client, const std::string& path) {
-  const absl::StatusOr<int64_t> saved = RevisionOfBackup(path);
+absl::Status CheckReplacesNoNewerBackup(Client& client, const BackupPlace& place) {
+  const absl::StatusOr<int64_t> saved = RevisionOfBackup(place);
   if (!saved.ok()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   if (*saved <= status.header().revision()) return absl::OkStatus();
-  return RefuseLosses({{absl::StrCat(path, " has revision ", *saved, ", but the member has only ",
-                                     status.header().revision(), " and may be outdated"),
-                        "Name another file, or another member."}});
+  return RefuseLosses(
+      {{absl::StrCat(place.text, " has revision ", *saved, ", but the member has only ",
+                     status.header().revision(), " and may be outdated"),
+        "Name another file, or another member."}});
 }
 
 std::string AddressOf(const Client& client) {
@@ -59,31 +64,89 @@ std::string AddressOf(const Client& client) {
   return at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
 }
 
-absl::Status SendReceipt(Client& client, const std::string& path) {
+// When it was taken. nullopt: the member had no leader, so it does not count as a backup.
+absl::StatusOr<std::optional<absl::Time>> TimeOfBackup(Client& client, const BackupPlace& place,
+                                                       absl::Time began) {
+  if (place.s3 != nullptr || place.is_output()) {  // it cannot be read back
+    PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
+    return status.leader() != 0 ? std::optional(began) : std::nullopt;
+  }
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
-                          backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped));
+  PINTLE_ASSIGN_OR_RETURN(
+      const auto snapshot,
+      backup::EtcdSnapshot::Open(*files, place.text, backup::HashCheck::kSkipped));
   PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
-  if (!origin || !origin->had_leader) return absl::OkStatus();
+  if (!origin) return began;  // etcd's
+  return origin->had_leader ? std::optional(origin->time) : std::nullopt;
+}
+
+absl::Status SendReceipt(Client& client, absl::Time taken) {
   google::protobuf::Int64Value seconds;
-  seconds.set_value(absl::ToUnixSeconds(origin->time));
+  seconds.set_value(absl::ToUnixSeconds(taken));
   const absl::Status sent =
       client.Call<google::protobuf::BoolValue>(etcd::kBackupReceiptMethod, seconds).status();
   // Release 1.2.0 has counted the backup already.
   return absl::IsUnimplemented(sent) ? absl::OkStatus() : sent;
 }
 
-absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
-  const std::string directory = storage::ParentOf(path);
-  if (access(directory.c_str(), W_OK) != 0) return absl::ErrnoToStatus(errno, directory);
-  PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
-                          storage::MakePosixFileSystem()->FreeBytes(directory));
+absl::StatusOr<std::string> CheckSave(Client& client, const BackupPlace& place) {
+  std::string where = place.text;
+  if (place.s3 != nullptr) {
+    PINTLE_RETURN_IF_ERROR(place.s3->List("").status());
+  } else if (!place.is_output()) {
+    const std::string directory = storage::ParentOf(place.text);
+    if (access(directory.c_str(), W_OK) != 0) return absl::ErrnoToStatus(errno, directory);
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
+                            storage::MakePosixFileSystem()->FreeBytes(directory));
+    absl::StrAppend(&where, " (", backup::HumanBytes(free), " free)");
+  }
   // A backup needs no quorum, but this check does.
   if (absl::Status root = CheckIsRoot(client); absl::IsFailedPrecondition(root)) return root;
   PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   return absl::StrCat("revision ", status.header().revision(), " of ", AddressOf(client),
                       ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())),
-                      ", at ", path, " (", backup::HumanBytes(free), " free)");
+                      ", at ", where);
+}
+
+// `is_final`: set if no other member may be tried after a failure.
+absl::Status Transfer(Client& client, const BackupPlace& place, bool& is_final) {
+  if (place.is_output()) {
+    return ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t, std::string_view bytes) {
+      is_final = true;
+      return WriteAndFlush(ReserveOutput(), bytes);
+    });
+  }
+  if (place.s3 == nullptr) return DownloadSnapshot(client, place.text, TerminalProgress());
+  return place.s3->PutInParts(place.name, [&](SnapshotWriter write) {
+    return ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t at, std::string_view bytes) {
+      is_final = Interrupted();  // a signal must not leave the parts behind
+      return is_final ? absl::CancelledError("interrupted") : write(at, bytes);
+    });
+  });
+}
+
+absl::Status SaveFrom(Client& client, const BackupPlace& place, size_t keep, RunOptions options,
+                      bool& is_final) {
+  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
+  if (stale && !options.accepts_loss && !place.is_output() && !place.is_stamped)
+    PINTLE_RETURN_IF_ERROR(CheckReplacesNoNewerBackup(client, place));
+  if (options.dry_run) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string description, CheckSave(client, place));
+    Say("Dry run: would save " + description);
+    return absl::OkStatus();
+  }
+  const absl::Time began = absl::Now();
+  PINTLE_RETURN_IF_ERROR(Transfer(client, place, is_final));
+  is_final = true;
+  Report().update({{"changed", true}, {"file", place.text}, {"deleted", nlohmann::json::array()}});
+  Say("Snapshot saved at " + place.text);
+  if (stale) Warn(*stale);
+  const absl::StatusOr<std::optional<absl::Time>> taken = TimeOfBackup(client, place, began);
+  const bool counts = taken.ok() && taken->has_value();
+  if (const absl::Status sent = counts ? SendReceipt(client, **taken) : taken.status(); !sent.ok())
+    Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
+  if (keep > 0 && !counts) Warn("no older backup was deleted, since this one may be outdated");
+  return keep > 0 && counts ? place.KeepNewest(keep) : absl::OkStatus();
 }
 
 }  // namespace
@@ -120,22 +183,16 @@ bool ListsClusterOf(const Installation& member, const Connector& connector,
          });
 }
 
-absl::Status SaveBackup(Client& client, const std::string& path, RunOptions options) {
-  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
-  if (stale && !options.accepts_loss)
-    PINTLE_RETURN_IF_ERROR(CheckReplacesNoNewerBackup(client, path));
-  if (options.dry_run) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string description, CheckSave(client, path));
-    Say("Dry run: would save " + description);
-    return absl::OkStatus();
+absl::Status SaveBackup(std::vector<std::shared_ptr<Client>> clients, const BackupPlace& place,
+                        size_t keep, RunOptions options) {
+  if (clients.size() > 1)
+    std::ranges::stable_partition(clients, [](auto& each) { return !WhyBackupMayBeStale(*each); });
+  for (size_t i = 0;; ++i) {
+    bool is_final = false;
+    absl::Status saved = SaveFrom(*clients[i], place, keep, options, is_final);
+    if (saved.ok() || is_final || i + 1 == clients.size()) return saved;
+    Warn(absl::StrCat(AddressOf(*clients[i]), ": ", saved.message()));
   }
-  PINTLE_RETURN_IF_ERROR(DownloadSnapshot(client, path, TerminalProgress()));
-  Report().update({{"changed", true}, {"file", path}});
-  Say("Snapshot saved at " + path);
-  if (stale) Warn(*stale);
-  if (const absl::Status sent = SendReceipt(client, path); !sent.ok())
-    Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
-  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

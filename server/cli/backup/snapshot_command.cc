@@ -16,6 +16,7 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
+#include "server/cli/backup/backup_place.h"
 #include "server/cli/backup/new_member.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
@@ -62,7 +63,7 @@ absl::Status NotOneEndpoint(Context& context, const std::vector<std::string>& en
 absl::StatusOr<std::optional<Installation>> InstallationForSave(
     Context& context, const std::vector<std::string>& endpoints) {
   if (context.member.names_one()) return FindInstallation(context.member);
-  if (endpoints.size() == 1) return std::nullopt;
+  if (endpoints.size() == 1 || !context.endpoint.empty()) return std::nullopt;
   absl::StatusOr<Installation> local = FindInstallation(context.member);
   if (endpoints.size() > 1) {
     // A list in the environment is meant for etcdctl's other commands. If it names other machines,
@@ -155,21 +156,38 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
   return ReportOrigin(*snapshot);
 }
 
+absl::StatusOr<std::string> FetchBackup(const std::string& url, const PastOptions& past,
+                                        std::unique_ptr<Scratch>& scratch) {
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(url, past));
+  return place.Fetch(scratch);
+}
+
 // A backup in a scratch directory, which the rest of the restore takes like any other.
 absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
                                                           RestoreRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
   options.source.from = request.file;
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
+  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::Open(options.source);
+  std::unique_ptr<Scratch> scratch;
+  if (absl::IsNotFound(opened.status()) && options.at.empty() &&
+      request.file.starts_with("s3://")) {
+    // The URL may name a backup instead.
+    const absl::StatusOr<std::string> copy = FetchBackup(request.file, options, scratch);
+    if (!copy.ok()) return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
+    request.file = *copy;
+    return scratch;
+  }
   // The members that start first would archive a newer state for the others.
   const bool is_fixed =
       when.revision || (when.time && when.time == ParseWhen(options.at, absl::UnixEpoch())->time);
   if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
     return options.context.UsageError(
         "with --if-new, --at must be a revision or a time, the same for all members");
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
+  PINTLE_RETURN_IF_ERROR(opened.status());
+  const std::unique_ptr<Past>& past = *opened;
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<Scratch> scratch, Scratch::Create());
+  PINTLE_ASSIGN_OR_RETURN(scratch, Scratch::Create());
   request.file = scratch->PathOf("backup.db");
   PINTLE_ASSIGN_OR_RETURN(request.name, ExportState(*past, moment, scratch->files(), request.file));
   absl::StrAppend(&request.name, " of the archive");
@@ -284,15 +302,32 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
 
 absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   std::string file;
-  AddOption(app, "FILE", file, "Snapshot file")->required();
-  app.get_option("--endpoint")->check(NotEmpty());
+  size_t keep = 0;
+  PastOptions past{context};
+  AddOption(
+      app, "FILE", file,
+      "A file, an s3:// URL, or - for the standard output. If it ends in /, the name has the time")
+      ->required()
+      ->check(NotEmpty());
+  AddOption(app, "--keep N", keep, "Then delete all but the newest N backups with such names")
+      ->check(CLI::Range(1, 999'999));
+  AddCredentialsOption(app, past);
+  app.get_option("--endpoint")
+      ->check(NotEmpty())
+      ->description("Client URLs to try in order, instead of the member's");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
+  if (keep > 0 && !place.is_stamped)
+    return context.UsageError("--keep needs a directory or a prefix that ends in /");
+  if (place.is_output() && (context.wants_json || isatty(STDOUT_FILENO) != 0))
+    return context.UsageError("a backup cannot go to a terminal, or share the output with --json");
+  if (place.is_output()) ReserveOutput();
   const ClientFlags& flags = context.client;
   const bool has_flag = !context.endpoint.empty();
   std::string listed = context.endpoint;
   if (!has_flag && !context.member.names_one()) listed = VariableOrEmpty("ETCDCTL_ENDPOINTS");
   const std::vector<std::string> endpoints = absl::StrSplit(listed, ',', absl::SkipEmpty());
-  if (has_flag && endpoints.size() != 1) return NotOneEndpoint(context, endpoints);
+  if (has_flag && endpoints.empty()) return NotOneEndpoint(context, endpoints);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
                           InstallationForSave(context, endpoints));
   // A user who brings TLS files may be unable to read the member's.
@@ -301,22 +336,29 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(
       const Connector connector,
       as_member ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
-  std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
-  if (endpoints.size() == 1) url = endpoints.front();
-  const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
-  if (absl::IsInvalidArgument(client.status())) context.exit_status = kExitUsage;
-  PINTLE_RETURN_IF_ERROR(client.status());
-  if (endpoints.size() != 1)
+  const bool is_chosen = has_flag || endpoints.size() == 1;
+  const std::string own = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
+  std::vector<std::shared_ptr<Client>> clients;
+  for (const std::string& url : is_chosen ? endpoints : std::vector{own}) {
+    const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
+    if (absl::IsInvalidArgument(client.status())) context.exit_status = kExitUsage;
+    PINTLE_RETURN_IF_ERROR(client.status());
+    clients.push_back(*client);
+  }
+  if (!is_chosen) {
     PINTLE_RETURN_IF_ERROR(
-        CheckIsIntendedMember(**client, installation ? &*installation : nullptr));
-  if (endpoints.size() > 1 && !ListsClusterOf(*installation, connector, endpoints))
-    return NotOneEndpoint(context, endpoints);
-  return SaveBackup(**client, file, context.run);
+        CheckIsIntendedMember(*clients[0], installation ? &*installation : nullptr));
+    if (!endpoints.empty() && !ListsClusterOf(*installation, connector, endpoints))
+      return NotOneEndpoint(context, endpoints);
+  }
+  return SaveBackup(std::move(clients), place, keep, context.run);
 }
 
 absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   std::string file;
-  AddOption(app, "FILE", file, "Snapshot file")->required();
+  AddOption(app, "FILE", file, "Snapshot file, or its s3:// URL")->required();
+  PastOptions past{context};
+  AddCredentialsOption(app, past);
   std::string write_out = "simple";
   AddOption(app, "-w,--write-out simple|json|table|fields", write_out, "Output format")
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
@@ -324,6 +366,10 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   const auto files = storage::MakePosixFileSystem();
   const backup::Progress progress = TerminalProgress();
+  std::unique_ptr<Scratch> scratch;
+  if (file.starts_with("s3://")) {
+    PINTLE_ASSIGN_OR_RETURN(file, FetchBackup(file, past, scratch));
+  }
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,
       backup::EtcdSnapshot::Open(*files, file, backup::HashCheck::kIfPresent, progress));
@@ -342,7 +388,7 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
 absl::Status SnapshotRestoreCommand(CLI::App& app, Context& context) {
   RestoreArguments arguments{.past = {context}};
   AddOption(app, "SOURCE", arguments.file,
-            "Pintle or etcd snapshot file, or an archive (default with --at: the member's)")
+            "A snapshot file or its s3:// URL, or an archive (default with --at: the member's)")
       ->check(NotEmpty());
   AddAtOption(app, arguments.past, "latest, if SOURCE is an archive");
   AddArchiveOptions(app, arguments.past);

@@ -14,18 +14,14 @@
 #include "server/storage/file_system.h"
 
 namespace pintle::server::cli {
-namespace {
 
-// The disk is often a member's, whose log would wait while the kernel writes gigabytes at once.
-constexpr uint64_t kMaxDirtyBytes = uint64_t{256} << 10;
-
-absl::Status SaveTo(storage::File& file, Client& client, const backup::Progress& progress) {
+absl::Status ReceiveSnapshot(Client& client, const backup::Progress& progress,
+                             SnapshotWriter write) {
   // The member reads its whole store once before it sends the first byte.
   constexpr absl::Duration kPatience = absl::Minutes(10);
   backup::Sha256 hash;
   std::string stored_hash;
   uint64_t written = 0;
-  uint64_t written_out = 0;
   const auto take = [&](const std::string& message) {
     etcdserverpb::SnapshotResponse response;
     if (!response.ParseFromString(message))
@@ -37,12 +33,10 @@ absl::Status SaveTo(storage::File& file, Client& client, const backup::Progress&
     } else {
       hash.Add(piece);
     }
-    PINTLE_RETURN_IF_ERROR(file.WriteAt(written, std::span(&piece, 1)));
+    PINTLE_RETURN_IF_ERROR(write(written, piece));
     written += piece.size();
     progress("saving", written, written + response.remaining_bytes());
-    if (written - written_out < kMaxDirtyBytes) return absl::OkStatus();
-    const uint64_t from = std::exchange(written_out, written);
-    return file.WriteOut(from, written - from);
+    return absl::OkStatus();
   };
   PINTLE_RETURN_IF_ERROR(client.Receive("Maintenance/Snapshot",
                                         std::string(etcd::kSnapshotWithReceipt), kPatience, take));
@@ -52,12 +46,18 @@ absl::Status SaveTo(storage::File& file, Client& client, const backup::Progress&
                    " bytes) has a wrong or missing SHA-256 checksum: try again"));
 }
 
-}  // namespace
-
 absl::Status DownloadSnapshot(Client& client, const std::string& path,
                               const backup::Progress& progress) {
+  // The disk is often a member's, whose log would wait while the kernel writes gigabytes at once.
+  constexpr uint64_t kMaxDirtyBytes = uint64_t{256} << 10;
+  uint64_t written_out = 0;
   return backup::WriteWholeFile(*storage::MakePosixFileSystem(), path, [&](storage::File& file) {
-    return SaveTo(file, client, progress);
+    return ReceiveSnapshot(client, progress, [&](uint64_t offset, std::string_view piece) {
+      PINTLE_RETURN_IF_ERROR(file.WriteAt(offset, std::span(&piece, 1)));
+      if (offset + piece.size() - written_out < kMaxDirtyBytes) return absl::OkStatus();
+      const uint64_t from = std::exchange(written_out, offset + piece.size());
+      return file.WriteOut(from, written_out - from);
+    });
   });
 }
 

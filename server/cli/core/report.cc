@@ -32,11 +32,6 @@ std::string ReportText(const nlohmann::json& json, int indent) {
   return json.dump(indent, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
 }
 
-absl::Status WriteAndFlush(std::FILE* output, const std::string& text) {
-  if (std::fputs(text.c_str(), output) >= 0 && std::fflush(output) == 0) return absl::OkStatus();
-  return absl::ErrnoToStatus(errno, "cannot write to the standard output");
-}
-
 }  // namespace
 
 nlohmann::json& Report() { return TheReport().fields; }
@@ -57,6 +52,13 @@ std::FILE* ReserveOutput() {
     return copy != nullptr ? copy : std::fopen("/dev/full", "we");  // it was closed: writes fail
   }();
   return output;
+}
+
+absl::Status WriteAndFlush(std::FILE* output, std::string_view bytes) {
+  if (std::fwrite(bytes.data(), 1, bytes.size(), output) == bytes.size() &&
+      std::fflush(output) == 0)
+    return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "cannot write to the standard output");
 }
 
 absl::Status PrintResult(const char* field, const std::string& text) {

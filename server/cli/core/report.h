@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -23,6 +24,7 @@ void RecordLine(const char* list, const std::string& line);
 // Returns the real standard output. Whatever else is written there, also by a child process, goes
 // to the standard error from now on.
 std::FILE* ReserveOutput();
+absl::Status WriteAndFlush(std::FILE* output, std::string_view bytes);
 
 // A result that scripts use, such as a secret: with --json it is only a field, otherwise `text`.
 absl::Status PrintResult(const char* field, const std::string& text);

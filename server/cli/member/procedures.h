@@ -61,8 +61,6 @@ absl::Status CheckIsIntendedMember(Client& client, const Installation* member);
 // One of the endpoints is the member's, or responds as a member of its cluster.
 bool ListsClusterOf(const Installation& member, const Connector& connector,
                     const std::vector<std::string>& endpoints);
-// A dry run checks the member and the directory, and describes the backup.
-absl::Status SaveBackup(Client& client, const std::string& path, RunOptions options);
 
 struct RestoreRequest {
   std::string file;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "server/archive/bucket/aws_profile.h"
@@ -52,16 +53,18 @@ std::optional<MemberEnvironment> EnvironmentOfMember(const Installation& member)
   return found;
 }
 
+// It says how to reach the bucket.
 bool IsAwsAddressVariable(const std::string& variable) {
-  return variable.starts_with("AWS_ENDPOINT_URL") || variable.starts_with("AWS_REGION=") ||
+  return absl::EndsWithIgnoreCase(variable.substr(0, variable.find('=')), "_proxy") ||
+         variable.starts_with("AWS_ENDPOINT_URL") || variable.starts_with("AWS_REGION=") ||
          variable.starts_with("AWS_DEFAULT_REGION=") || variable.starts_with("AWS_CA_BUNDLE=");
 }
 
 bool NamesAwsCredentials(const std::vector<std::string>& variables) {
-  return std::ranges::any_of(
-      std::initializer_list<const char*>{"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_CONFIG_FILE",
-                                         "AWS_SHARED_CREDENTIALS_FILE"},
-      [&](const char* name) { return !archive::VariableIn(variables, name).empty(); });
+  return !archive::FirstVariableIn(variables,
+                                   {"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_CONFIG_FILE",
+                                    "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE"})
+              .empty();
 }
 
 }  // namespace

@@ -56,6 +56,15 @@ std::optional<absl::Duration> ParseAgeWithDays(const std::string& text) {
 
 }  // namespace
 
+archive::Location LocationOf(const PastSource& source) {
+  return {.url = source.from,
+          .credentials_file = source.credentials_file,
+          .environment = source.environment,
+          .settings_owner = source.settings_owner,
+          .may_prompt = isatty(STDIN_FILENO) == 1,
+          .warn = Warn};
+}
+
 bool IsArchive(const std::string& from) {
   std::error_code error;
   if (std::filesystem::exists(from, error)) return std::filesystem::is_directory(from, error);
@@ -68,12 +77,7 @@ absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const Pa
   PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(source.key_file));
   keys.accepts_unencrypted = source.allows_unencrypted;
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::Bucket> bucket,
-                          archive::OpenBucket({.url = source.from,
-                                               .credentials_file = source.credentials_file,
-                                               .environment = source.environment,
-                                               .settings_owner = source.settings_owner,
-                                               .may_prompt = isatty(STDIN_FILENO) == 1,
-                                               .warn = Warn}));
+                          archive::OpenBucket(LocationOf(source)));
   bucket = ForDownloads(std::move(bucket), /*keeps_copies=*/!archive::DirectoryOf(source.from));
   return std::make_unique<archive::ArchiveFiles>(std::move(bucket), std::move(keys),
                                                  WarnOnceOfArchive);

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "kv/backend.h"
+#include "server/archive/bucket/location.h"
 #include "server/archive/reader/change_source.h"
 #include "server/archive/reader/replay.h"
 
@@ -29,6 +30,7 @@ struct PastSource {
   bool accepts_loss = false;    // a state may lack writes from before its time
 };
 
+archive::Location LocationOf(const PastSource& source);
 // A URL or a directory.
 bool IsArchive(const std::string& from);
 absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const PastSource& source);

@@ -34,13 +34,17 @@ std::string SeriesOfMember(const Installation& member, const ClientFlags& flags)
 
 }  // namespace
 
+void AddCredentialsOption(CLI::App& app, PastOptions& past) {
+  AddOption(app, "--archive-credentials-file FILE", past.source.credentials_file,
+            "AWS credentials file (default: the AWS_* variables)");
+}
+
 void AddArchiveOptions(CLI::App& app, PastOptions& past) {
   PastSource& source = past.source;
   AddOption(app, "--series NAME", source.series,
             "Which cluster's files, if the archive has several");
   AddOption(app, "--archive-key-file FILE", source.key_file, "The keys of an encrypted archive");
-  AddOption(app, "--archive-credentials-file FILE", source.credentials_file,
-            "AWS credentials file (default: the AWS_* variables)");
+  AddCredentialsOption(app, past);
   app.add_flag("--allow-unencrypted", source.allows_unencrypted,
                "Despite a key, also read the files from before it was set");
 }

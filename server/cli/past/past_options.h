@@ -33,6 +33,7 @@ struct PastOptions {
   std::vector<std::string> authors;
 };
 
+void AddCredentialsOption(CLI::App& app, PastOptions& past);
 // --series and the flags for keys and credentials.
 void AddArchiveOptions(CLI::App& app, PastOptions& past);
 // With the above: --from.

@@ -153,8 +153,8 @@ class BackupTest(ServerTest):
         nobody = pintle("snapshot", "save", self.path("f"), f"--endpoints=127.0.0.1:{port}", check=False)
         self.assertEqual(nobody.returncode, 1)
         self.assertIn("connection refused", nobody.stderr)
-        two = pintle("snapshot", "save", self.path("f"), "--endpoints=a:1,b:2", check=False)
-        self.assertIn("snapshot must be requested to one selected node, not multiple [a:1 b:2]", two.stderr)
+        two = pintle("snapshot", "save", self.path("f"), f"--endpoints=127.0.0.1:{port},127.0.0.1:1", check=False)
+        self.assertEqual((two.returncode, two.stderr.count("connection refused")), (1, 2))
         with open(self.path("junk"), "wb") as f:
             f.write(b"junk" * 1000)
         junk = pintle("snapshot", "restore", self.path("junk"), "--data-dir=" + self.path("d"), "--skip-hash-check", check=False)

@@ -96,8 +96,9 @@ class CommandTableTest(unittest.TestCase):
             with self.subTest(name):
                 self.assertIn("--help", self.report(*name.split(), "--unknown")["error"])
         self.pintle("certs", "m1=127.0.0.1")
-        member = Process("m1", self.directory, [BINARY, f"--keyring={self.directory}/m1.keyring", f"--data-dir={self.directory}/m1",
-                                                f"--archive={self.directory}/archive", "--api-listen-url=https://127.0.0.1:6443"])
+        member = Process("m1", self.directory, [BINARY, f"--keyring={self.directory}/m1.keyring",
+                                                f"--data-dir={self.directory}/m1", f"--archive={self.directory}/archive",
+                                                "--api-listen-url=https://127.0.0.1:6443"])
         self.addCleanup(member.stop)
         member.start(self.env)
         wait_for("the API", lambda: self.rehearse("join-command").returncode == 0)
@@ -144,7 +145,7 @@ class CommandTableTest(unittest.TestCase):
     def test_bad_flag_values_are_usage_errors(self) -> None:
         for line in ("snapshot restore --at soon", "snapshot restore b --bump-revision 1", "snapshot restore /dev/null --at 5",
                      "snapshot restore b --data-dir d --initial-cluster x", "snapshot restore b --data-dir d --name x",
-                     "snapshot save b --endpoints 127.0.0.1:3,127.0.0.1:4", "archive export b --at soon",
+                     "snapshot save b --endpoints ,", "archive export b --at soon",
                      "undo --etcd-key k --at soon", "history --etcd-key k --since soon", "member add x=", "certs x=",
                      "snapshot save b --endpoint ftp://127.0.0.1:3"):
             with self.subTest(line):

@@ -88,8 +88,7 @@ class Operations(HostsTest):
         backup = str(self.directory / "backup.db")
         self.assertIn("would save", m1.pintle("snapshot", "save", backup, ROOT_USER, "--dry-run"))
         with mock.patch.dict(os.environ, ETCDCTL_ENDPOINTS="127.0.0.1:1,127.0.0.1:2"):
-            self.assertIn("not multiple [127.0.0.1:3 127.0.0.1:4]",
-                          m1.pintle("snapshot", "save", backup, "--endpoints=127.0.0.1:3,127.0.0.1:4", status=2))
+            self.assertIn("127.0.0.1:4", m1.pintle("snapshot", "save", backup, "--endpoints=127.0.0.1:3,127.0.0.1:4", status=1))
             self.assertFalse(os.path.exists(backup))
             m1.pintle("snapshot", "save", backup, ROOT_USER)
         m1.etcdctl(ROOT_USER, "put", "key", "second")

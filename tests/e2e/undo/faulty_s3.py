@@ -2,6 +2,7 @@
 
 import calendar
 import http.server
+import re
 import threading
 import time
 import urllib.parse
@@ -20,7 +21,9 @@ class FaultyS3(http.server.ThreadingHTTPServer):
         self.url = f"s3://b?endpoint=http://127.0.0.1:{self.server_port}"
         self.files: dict[str, bytes] = {}
         self.requests: list[tuple[str, Message]] = []
-        self.faults: dict[str, list[tuple[int, str]]] = {"GET": [], "PUT": []}  # for the next requests: a status and a code
+        self.uploads: dict[str, dict[str, bytes]] = {}  # unfinished: by ID, the parts by their ETags
+        # For the next requests: a status and a code, or None.
+        self.faults: dict[str, list[tuple[int, str] | None]] = {"GET": [], "PUT": [], "POST": [], "DELETE": []}
         self.cold: tuple[str, ...] = ()  # the files with these prefixes cannot be read
         self.token: str | None = None
         self.region = "us-east-1"
@@ -36,8 +39,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_: object) -> None:
         pass
 
-    def respond(self, status: int, body: bytes = b"") -> None:
+    def respond(self, status: int, body: bytes = b"", headers: dict[str, str] | None = None) -> None:
         self.send_response_only(status)
+        for name, value in (headers or {}).items():
+            self.send_header(name, value)
         self.send_header("Date", self.date_time_string(int(time.time()) + self.server.clock_offset))
         self.send_header("X-Amz-Bucket-Region", self.server.region)
         self.end_headers()
@@ -65,6 +70,22 @@ class Handler(http.server.BaseHTTPRequestHandler):
                             f"<Contents><Key>{key}</Key><Size>{len(body)}</Size></Contents>")
         return f"<ListBucketResult>{''.join(entries)}</ListBucketResult>".encode()
 
+    def multipart(self, key: str, query: dict[str, str], body: bytes) -> None:
+        uploads = self.server.uploads
+        if "uploads" in query:
+            uploads[f"{key}+/="] = {}
+            self.respond(200, f"<InitiateMultipartUploadResult><UploadId>{key}+/=</UploadId>"
+                              "</InitiateMultipartUploadResult>".encode())
+        elif self.command == "PUT":
+            tag = f'"part{query["partNumber"]}"'
+            uploads[query["uploadId"]][tag] = body
+            self.respond(200, headers={"ETag": tag})
+        else:
+            parts = uploads.pop(query["uploadId"])
+            if self.command == "POST":
+                self.server.files[key] = b"".join(parts[tag] for tag in re.findall("<ETag>(.*?)</ETag>", body.decode()))
+            self.respond(200, b"<CompleteMultipartUploadResult/>")
+
     def serve(self) -> None:
         url = urllib.parse.urlsplit(self.path)
         key, body = urllib.parse.unquote(url.path).removeprefix("/b/"), self.rfile.read(int(self.headers["content-length"] or 0))
@@ -82,6 +103,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.respond(200, b"<ListBucketResult><Conte")
         elif fault:
             self.respond(fault[0], f"<Error><Code>{fault[1]}</Code></Error>".encode())
+        elif "upload" in url.query and key:
+            self.multipart(key, dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True)), body)
+        elif self.command == "DELETE":
+            self.server.files.pop(key, None)
+            self.respond(204)
         elif self.command == "PUT":
             self.server.files[key] = body
             self.respond(200)
@@ -89,4 +115,4 @@ class Handler(http.server.BaseHTTPRequestHandler):
             prefix = dict(urllib.parse.parse_qsl(url.query)).get("prefix", "")
             self.respond(200, self.server.files[key] if key else self.listing(prefix))
 
-    do_GET = do_PUT = serve  # noqa: N815
+    do_GET = do_PUT = do_POST = do_DELETE = serve  # noqa: N815

@@ -38,6 +38,11 @@ class S3Server:
 
     def put(self, *paths):
         """Empty files, or a bucket. A path may have curl's ranges."""
-        return run("curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3",
-                   "--user", f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
-                   *(f"http://{self.address}:8333/{path}" for path in paths), check=False).returncode == 0
+        return self.curl("-X", "PUT", *(f"http://{self.address}:8333/{path}" for path in paths))
+
+    def get(self, path, file):
+        return self.curl("-o", file, f"http://{self.address}:8333/{path}")
+
+    def curl(self, *arguments):
+        return run("curl", "-fsS", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}",
+                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *arguments, check=False).returncode == 0

@@ -60,6 +60,20 @@ class S3(Archived, unittest.TestCase):
         restored.start()
         self.assertEqual(pairs(restored), expected)
 
+    def test_a_backup_of_several_parts(self):
+        self.cluster = self.new_cluster(1)
+        self.cluster.start()
+        for i in range(40):
+            put(self.cluster, f"large{i}", os.urandom(500_000).hex())
+        url = "s3://backups/daily/x.db?endpoint=http://127.0.0.1:8333"
+        self.pintle("snapshot", "save", url, self.credentials(SECRET))
+        copy = f"{self.folder}/x.db"
+        self.server.get("backups/daily/x.db", copy)
+        self.assertIn("SHA-256 intact", run_pintle("inspect", "snapshot", copy))
+        self.assertEqual(run_pintle("snapshot", "status", url, self.credentials(SECRET)), run_pintle("snapshot", "status", copy))
+        restored = run_pintle("snapshot", "restore", url, self.credentials(SECRET), f"--data-dir={self.folder}/restored")
+        self.assertIn("revision 41,", restored)
+
     def test_retention_removes_files(self):
         self.cluster = self.new_cluster(1, ["--archive=s3://backups/short?endpoint=http://127.0.0.1:8333",
                                             "--archive-retention=2s", self.credentials(SECRET)])

@@ -69,6 +69,18 @@ TEST(S3Address, PrefersTheUrlToVariablesAndThoseToTheProfile) {
   EXPECT_EQ(S3Address::Parse("s3://b", {}, profile).value().region, "c");
 }
 
+TEST(S3Address, HasStsInTheCallersRegionOrElseInTheBuckets) {
+  const auto sts = [](const std::string& url, const std::vector<std::string>& environment) {
+    return S3Address::Parse(url, environment, {}).value().sts_url;
+  };
+  EXPECT_EQ(sts("s3://b?region=cn-north-1", {}), "https://sts.cn-north-1.amazonaws.com.cn");
+  EXPECT_EQ(sts("s3://b?region=a", {"AWS_REGION=b"}), "https://sts.b.amazonaws.com");
+  EXPECT_EQ(sts("s3://b", {"AWS_ENDPOINT_URL_S3=http://s3"}),
+            "https://sts.us-east-1.amazonaws.com");
+  EXPECT_EQ(sts("s3://b", {"AWS_ENDPOINT_URL=http://a", "AWS_ENDPOINT_URL_STS=http://b"}),
+            "http://b");
+}
+
 TEST(S3Address, FollowsTheProfilesStyleOnlyWhereItCan) {
   AwsProfile profile;
   profile.settings["addressing_style"] = {"virtual"};

@@ -1,0 +1,226 @@
+"""`pintle snapshot save` to a directory, to the standard output and to S3, and how it gets credentials for S3."""
+
+import json
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+from tests.e2e.undo.fake_sts import FakeSts
+from tests.e2e.undo.faulty_s3 import CUT, FaultyS3
+from tests.lib.cluster import EtcdCluster
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.member import Member
+from tests.lib.processes import BINARY, main, pintle, temporary_directory
+
+OLD = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
+CLOSED = "http://127.0.0.1:1"
+
+
+class PlacesTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = temporary_directory(self.addCleanup)
+        self.s3 = FaultyS3(self.addCleanup)
+        self.env = {"PATH": os.environ["PATH"], "TMPDIR": self.folder,
+                    "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+        self.member = Member(self.folder)
+        self.addCleanup(self.member.stop)
+
+    def url(self, key):
+        return self.s3.url.replace("?", f"/{key}?")
+
+    def save(self, place, *flags, endpoints=None, **options):
+        return pintle("snapshot", "save", place, "--endpoints", endpoints or self.member.client_url, *flags,
+                      env=self.env, cwd=self.folder, **options)
+
+    def fill(self, megabytes):
+        for i in range(megabytes):
+            self.member.gateway.put(f"k{i}", "v" * 2**20)
+
+    def assert_is_backup(self, content):
+        Path(self.folder, "copy.db").write_bytes(content)
+        self.assertIn("SHA-256 intact", pintle("inspect", "snapshot", f"{self.folder}/copy.db").stdout)
+
+    def status(self):
+        return json.loads(pintle("status", "--json", "--data-dir", self.member.data_dir, check=False).stdout)
+
+    def test_the_standard_output_has_only_the_backup(self):
+        self.member.start()
+        for name in ("-", "/dev/stdout"):
+            self.assert_is_backup(self.save(name, endpoints=f"{CLOSED},{self.member.client_url}", text=False).stdout)
+            self.assertEqual(self.save(name, "--json", check=False).returncode, 2)
+        self.assertFalse(Path(self.folder, "-").exists())
+        self.assertIsNotNone(self.status()["lastBackupAgeSeconds"])
+
+    def test_a_cut_stream_fails_and_is_not_continued_by_another_member(self):
+        other = Member(self.folder, "other")
+        self.addCleanup(other.stop)
+        other.start()
+        self.member.start()
+        self.fill(40)
+        command = [BINARY, "snapshot", "save", "-", f"--endpoints={self.member.client_url},{other.client_url}"]
+        for cut in (lambda saver: saver.stdout.close(), lambda saver: (self.member.stop(9), saver.stdout.read())):
+            self.assertIsNone(self.status()["lastBackupAgeSeconds"])
+            with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as saver:
+                saver.stdout.read(1000)
+                cut(saver)
+                self.assertEqual(saver.wait(DEADLINE), 1)
+
+    def test_a_directory_keeps_the_newest_only_after_a_success(self):
+        self.member.start()
+        directory = Path(self.folder, "backups")
+        directory.mkdir()
+        others = ["mine.db", "pintle-1.db", "pintle-29990101T000000Z.db.copy"]
+        for name in [*OLD, *others, OLD[0] + ".part"]:
+            (directory / name).touch()
+        self.assertEqual(self.save("backups/", "--keep=1", endpoints=CLOSED, check=False).returncode, 1)
+        self.save("backups/", "--keep=1", "--dry-run")
+        for wrong in (["backups/", "--keep=0"], ["backups/x.db", "--keep=1"], ["-", "--keep=1"], ["gs://b/x"]):
+            self.assertEqual(self.save(*wrong, check=False).returncode, 2, wrong)
+        self.assertEqual(len(os.listdir(directory)), 7)
+        report = json.loads(self.save("backups/", "--keep=2", "--json").stdout)
+        self.assertEqual(set(os.listdir(directory)), {*others, OLD[-1], os.path.basename(report["file"])})
+        self.assertEqual(len(report["deleted"]), 3)
+
+    def test_a_member_without_a_leader_comes_last_and_deletes_nothing(self):
+        cluster = EtcdCluster(self.folder, 2)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        cluster.kill(1)
+        wait_for("the leader to go", lambda: "leader" not in cluster.gateway().must("maintenance/status"))
+        self.member.start()
+        self.assertEqual(self.save("a.db", endpoints=f"{cluster.client_url(0)},{self.member.client_url}").stderr, "")
+        self.s3.files[OLD[0]] = b""
+        self.assertIn("no older backup was deleted", self.save(self.s3.url, "--keep=1", endpoints=cluster.client_url(0)).stderr)
+        self.assertEqual(len(self.s3.files), 2)
+
+    def test_a_prefix_in_s3_keeps_the_newest(self):
+        self.member.start()
+        self.s3.files.update({f"daily/{name}": b"" for name in [*OLD, "deeper/" + OLD[0]]})
+        self.s3.faults["PUT"] = [(403, "AccessDenied")] * 2
+        self.assertIn("AccessDenied", self.save(self.url("daily/"), "--keep=2", check=False).stderr)
+        self.assertEqual(len(self.s3.files), 4)
+        self.assertIsNone(self.status()["lastBackupAgeSeconds"])
+        self.save(self.url("daily/"), "--keep=2")
+        *kept, new = sorted(self.s3.files)
+        self.assertEqual(kept, ["daily/deeper/" + OLD[0], "daily/" + OLD[-1]])
+        self.assert_is_backup(self.s3.files[new])
+        self.assertIsNotNone(self.status()["lastBackupAgeSeconds"])
+
+    def test_a_large_backup_goes_to_s3_whole_or_not_at_all(self):
+        self.member.start()
+        self.fill(40)
+        for method, faults in (("PUT", [None, (400, "InvalidArgument")]), ("POST", [None, (400, "InvalidPart")]),
+                               ("POST", [None, CUT])):
+            self.s3.faults[method] = faults
+            self.assertEqual(self.save(self.url("x.db"), check=False).returncode, 1)
+            self.assertEqual((self.s3.files, self.s3.uploads), ({}, {}))
+        self.s3.faults["PUT"] = [None, (503, "SlowDown")]
+        self.save(self.url("x.db") + "&sse=AES256")
+        self.assert_is_backup(self.s3.files["x.db"])
+        encrypted = [method for method, headers in self.s3.requests if "x-amz-server-side-encryption" in headers]
+        self.assertEqual(encrypted, ["POST"])
+
+    def test_a_signal_removes_the_parts(self):
+        self.member.start()
+        self.fill(40)
+        self.s3.faults["PUT"] = [(503, "SlowDown")] * 1000
+        command = [BINARY, "snapshot", "save", self.url("x.db"), f"--endpoints={self.member.client_url}"]
+        with subprocess.Popen(command, env=self.env, stderr=subprocess.DEVNULL) as saver:
+            wait_for("the upload", lambda: self.s3.uploads)
+            saver.terminate()
+            self.s3.faults["PUT"] = []
+            self.assertEqual(saver.wait(DEADLINE), 1)
+        self.assertEqual((self.s3.files, self.s3.uploads), ({}, {}))
+
+    def test_an_object_is_restored_like_a_file(self):
+        def restore(key):
+            return pintle("snapshot", "restore", self.url(key), f"--data-dir={self.folder}/new", env=self.env, check=False)
+
+        self.member.start().gateway.put("k", "v")
+        self.save(self.url("a/x.snap"))
+        self.assertIn("there is no archive", restore("a/absent.db").stderr)
+        self.s3.files["a/cut.db"] = self.s3.files["a/x.snap"][:-4096]
+        self.assertEqual(restore("a/cut.db").returncode, 1)
+        self.assertIn("revision 2,", restore("a/x.snap").stdout)
+        self.assertEqual([name for name in os.listdir(self.folder) if name.startswith("pintle-past")], [])
+
+    def use_web_identity(self):
+        sts = FakeSts(self.addCleanup)
+        self.s3.token = "session"
+        Path(self.folder, "token").write_text(sts.token + "\n")
+        self.env = {"HOME": self.folder, "AWS_ENDPOINT_URL_STS": sts.url, "AWS_ROLE_ARN": "arn:aws:iam::1:role/a+b",
+                    "AWS_WEB_IDENTITY_TOKEN_FILE": f"{self.folder}/token"}
+        return sts
+
+    def test_a_web_identity_comes_after_a_key_and_before_the_shared_files(self):
+        self.member.start()
+        sts = self.use_web_identity()
+        Path(self.folder, ".aws").mkdir()
+        Path(self.folder, ".aws/credentials").write_text("[default]\naws_access_key_id=wrong\naws_secret_access_key=x\n")
+        sts.failures = 1
+        self.env["AWS_ROLE_SESSION_NAME"] = "nightly"
+        self.save(self.url("x.db"))
+        self.assertEqual(sts.forms, 2 * [{"Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15",
+                                          "RoleArn": "arn:aws:iam::1:role/a+b", "RoleSessionName": "nightly",
+                                          "WebIdentityToken": sts.token}])
+        sts.token = "another"
+        rejected = self.save(self.url("x.db"), check=False).stderr
+        self.assertIn("InvalidIdentityToken", rejected)
+        self.assertNotIn("a+b.c", rejected)
+        del self.env["AWS_ROLE_ARN"]
+        self.assertIn("no role ARN", self.save(self.url("x.db"), check=False).stderr)
+        self.env.update(AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret", AWS_SESSION_TOKEN="session")
+        self.save(self.url("x.db"))
+
+    def test_a_profile_names_a_web_identity_that_root_reads_as_the_owner(self):
+        self.member.start()
+        self.env = {"PATH": os.environ["PATH"], "AWS_ENDPOINT_URL": self.use_web_identity().url}
+        profile = Path(self.folder, "profile")
+        profile.write_text(f"[default]\nrole_arn = arn:x\nweb_identity_token_file = {self.folder}/token\n")
+        self.save(self.url("x.db"), f"--archive-credentials-file={profile}")
+        if os.geteuid() == 0:
+            os.chown(profile, 65534, 65534)
+            Path(self.folder, "token").chmod(0o600)
+            denied = self.save(self.url("x.db"), f"--archive-credentials-file={profile}", check=False)
+            self.assertIn("Permission denied", denied.stderr)
+
+    def wait_archived(self):
+        revision = int(self.member.gateway.put("k", "v")["header"]["revision"])
+        wait_for("the archive", lambda: (self.status()["archive"]["newest"] or {}).get("revision", 0) >= revision)
+
+    def test_a_member_renews_its_web_identity_with_the_newest_token(self):
+        sts = self.use_web_identity()
+        sts.lifetime = 4
+        self.member.start(f"--archive={self.s3.url}", env=self.env)
+        self.wait_archived()
+        sts.token = "second"
+        Path(self.folder, "token").write_text(sts.token)
+        wait_for("a renewal", lambda: self.member.gateway.put("k", "v") and sts.forms[-1]["WebIdentityToken"] == "second")
+        self.wait_archived()
+
+    def test_credentials_stay_in_use_while_their_renewal_fails(self):
+        sts = self.use_web_identity()
+        sts.lifetime = 40  # the renewal is due after half of it
+        self.member.start(f"--archive={self.s3.url}", env=self.env)
+        self.wait_archived()
+        sts.failures = 1000
+        wait_for("a renewal", lambda: self.member.gateway.put("k", "v") and sts.failures < 1000)
+        self.wait_archived()
+
+    def test_commands_reach_the_archive_through_the_members_proxy(self):
+        """FaultyS3 also serves the requests that a proxy would get."""
+        proxy = f"http://127.0.0.1:{self.s3.server_port}"
+        for name, url, own, shell in (("proxy", f"s3://b/1?endpoint={CLOSED}", {"http_proxy": proxy}, {"NO_PROXY": "*"}),
+                                      ("none", self.url("2"), {}, {"http_proxy": CLOSED, "ALL_PROXY": CLOSED}),
+                                      ("excluded", self.url("3"), {"ALL_PROXY": CLOSED, "no_proxy": "127.0.0.1"}, {})):
+            with self.subTest(name):
+                self.member = Member(self.folder, name)
+                self.addCleanup(self.member.stop)
+                self.member.start(f"--archive={url}", env={**self.env, **own})
+                self.wait_archived()
+                pintle("archive", "list", "--data-dir", self.member.data_dir, env=shell)
+
+
+if __name__ == "__main__":
+    main()
