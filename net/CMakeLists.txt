@@ -46,6 +46,7 @@ pintle_library(pintle_net
     tls/blocking_handshake.cc
     tls/certificates.cc
     tls/client_chain.cc
+    tls/expiring_clients.cc
     tls/handshake_queue.cc
     tls/memory_file.cc
     tls/pre_shared_key.cc

@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "net/tls/expiring_clients.h"
+#include "proto/pintle/state.pb.h"
 #include "server/admin/build_info.h"
 #include "server/config/shared_settings.h"
 #include "server/etcd/version.h"
@@ -16,6 +19,7 @@
 #include "server/health/replica_facts.h"
 #include "server/keyring/rotation.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 
@@ -100,6 +104,17 @@ std::optional<health::MemberFacts> OwnFacts::Read() {
   return facts;
 }
 
+std::string OwnFacts::TextForClient() {
+  health::MemberFacts facts = Read().value_or(health::MemberFacts());
+  const replica::Member& member = *member_;
+  pintlepb::MemberList list;
+  replica::ToProto(
+      replica::MemberList{.members = member.members(), .feature_level = member.feature_level()},
+      list);
+  facts.member_list = absl::Base64Escape(list.SerializeAsString());
+  return health::FactsJson(facts);
+}
+
 std::optional<std::string> OwnFacts::TryWrite() {
   replica::Member* const member = member_;
   if (member == nullptr) return std::nullopt;
@@ -116,6 +131,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   if (details.archive && details.archive->newest)
     details.archive_age =
         std::max(absl::Now() - details.archive->newest->time, absl::ZeroDuration());
+  details.expiring_clients = net::ExpiringClients(absl::Now());
   details.uptime = now - started_;
   details.data_age = std::max(absl::Now() - data_created_, absl::ZeroDuration());
   if (const int64_t compared = member.counters().content_compared_ns; compared != 0)

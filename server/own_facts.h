@@ -30,6 +30,8 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   void Attach(replica::Member& member, uint64_t quota_bytes);
   // nullopt: the member is still opening.
   std::optional<health::MemberFacts> Read();
+  // As JSON, with the member list: for a command that reaches only the client port. After Attach.
+  std::string TextForClient();
   // See TrialWriter::Try. nullopt: the member is still opening.
   std::optional<std::string> TryWrite();
   void BackupSent(absl::Time taken);

@@ -417,6 +417,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.top = [this](bool with_keys, auto done) {
     overview->top().Get(with_keys, std::move(done));
   };
+  options.facts = [this] { return facts->TextForClient(); };
   options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
   options.metrics_text = [this, config] {
     admin::MetricsSources sources = Sources(config);

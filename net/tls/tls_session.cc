@@ -10,8 +10,10 @@
 #include <optional>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/check.h"
 #include "net/io/concat.h"
+#include "net/tls/expiring_clients.h"
 
 namespace pintle::net {
 namespace {
@@ -36,6 +38,11 @@ std::optional<std::string> AdvanceHandshake(TlsConnection& tls, bool& is_done) {
   is_done = result == 1;
   if (is_done || SSL_get_error(tls.ssl(), result) == SSL_ERROR_WANT_READ) return std::nullopt;
   return tls.refusal().empty() ? TakeTlsError() : tls.refusal();
+}
+
+// The peer port has no HTTP/2, and its users report their own certificates.
+void NoteClient(const TlsPolicy& policy, const PeerIdentity& client, bool is_handshake) {
+  if (policy.options().http2) NoteClientCertificate(client, is_handshake, absl::Now());
 }
 
 }  // namespace
@@ -202,7 +209,10 @@ void TlsSession::OnHandshaken() {
                                                             .common_name = tls_->common_name(),
                                                             .secure = true,
                                                             .certificate = tls_->certificate()});
-  if (peer_->certificate != nullptr) WatchCertificate();
+  if (peer_->certificate != nullptr) {
+    NoteClient(*policy_, *peer_, /*is_handshake=*/true);
+    WatchCertificate();
+  }
   StartInner();
 }
 
@@ -210,6 +220,7 @@ void TlsSession::OnHandshaken() {
 void TlsSession::WatchCertificate() {
   timer_ = host_.executor().After(kCertificateInterval, [this] {
     const ClientCertificate& shown = *peer_->certificate;
+    NoteClient(*policy_, *peer_, /*is_handshake=*/false);
     // It has become valid, but would get 401 for as long as the client keeps this connection.
     if (!shown.refusal.empty() && shown.trust != nullptr && shown.trust->Current().refusal.empty())
       return host_.Abort();

@@ -14,11 +14,13 @@ constexpr char kInspectStatuses[] = "0 intact, 1 corrupt or unreadable, 2 usage 
 
 constexpr Command kCommands[] = {
     {.summary = "Cluster commands"},
-    {"status", StatusCommand, kOnCluster | kUsesTls | kLogsIn,
-     "Show the cluster's health, and what to do about problems", "\n--json",
+    {"status", StatusCommand, kOnCluster | kAsClient,
+     "Show the cluster's health, and what to do about problems",
+     "\n--json\n--endpoints https://10.0.0.1:2379 --cacert ca.crt --cert me.crt --key me.key",
      "It shows each member's state, release, lag and size, the alarms, and this machine's free\n"
      "space and certificates. It needs no quorum. It tries a write that changes nothing, and a\n"
-     "read through each member; with etcd authentication, the reads need --user.",
+     "read through each member; with etcd authentication, the reads need --user.\n"
+     "With --endpoints, it needs only the client ports, and skips this machine's files.",
      "0 healthy or only warnings, 1 a problem or failure, 2 usage error"},
     {"top", TopCommand, kOnCluster | kAsClient | kBadInputFails,
      "Show who loads the cluster, what fills it, and why requests are slow",
@@ -102,7 +104,8 @@ constexpr Command kCommands[] = {
      "etcdctl and etcdutl read the same format."},
     {"snapshot save", SnapshotSaveCommand,
      kOnCluster | kAsClient | kMakesChanges | kBadInputFails | kMayLoseData,
-     "Save a member's snapshot to a file", "backup.db",
+     "Save a member's snapshot to a file, to S3 or to the standard output",
+     "backup.db\ns3://backups/daily/ --keep 14\n- >backup.db",
      "If ETCDCTL_ENDPOINTS names one member, it is the default for --endpoint."},
     {"snapshot status", SnapshotStatusCommand, kBadInputFails,
      "Show the hash, revision, key count and size of a snapshot file", "backup.db -w table"},

@@ -42,6 +42,7 @@ struct AuthOptions {
 inline constexpr size_t kMessageAllowance = size_t{512} << 10;
 
 inline constexpr char kTopMethod[] = "/pintle.Activity/Top";              // cluster/top_service.h
+inline constexpr char kFactsMethod[] = "/pintle.Status/Facts";            // cluster/top_service.h
 inline constexpr char kFinishUpgradeMethod[] = "/pintle.Upgrade/Finish";  // cluster/downgrade.h
 
 struct EtcdFaceOptions {
@@ -76,7 +77,8 @@ struct EtcdFaceOptions {
   // `done` on any thread. Absent: the RPC does not exist.
   using TopDone = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
   std::function<void(bool with_keys, TopDone done)> top;
-  bool pprof = false;  // --enable-pprof
+  std::function<std::string()> facts;  // for `pintle status`. Absent: the RPC does not exist.
+  bool pprof = false;                  // --enable-pprof
 };
 
 class EtcdFace {

@@ -92,7 +92,8 @@ bool RequiresLeader(const net::GrpcCall& call) {
 
 bool LearnersAnswer(std::string_view path) {
   return path == "/etcdserverpb.Maintenance/Status" || path == "/etcdserverpb.KV/Range" ||
-         path == kBackupReceiptMethod || path.starts_with("/grpc.health.v1.Health/");
+         path == kBackupReceiptMethod || path == kFactsMethod ||
+         path.starts_with("/grpc.health.v1.Health/");
 }
 
 absl::Status CheckMetadata(const Service& service, const net::GrpcCall& call, bool stream) {

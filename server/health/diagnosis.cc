@@ -347,9 +347,12 @@ std::vector<Finding> Diagnose(const Survey& survey) {
 }
 
 bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings) {
-  // Where the backups are kept says nothing about the cluster itself.
-  const auto is_offsite = [](const Finding& each) { return each.kind.topic == "offsite"; };
-  return survey.write && survey.write->passed() && std::ranges::all_of(findings, is_offsite);
+  // Where the backups are kept says nothing about the cluster itself, nor do its clients.
+  const auto is_outside = [](const Finding& each) {
+    return each.kind.topic == "offsite" ||
+           (each.kind == kinds::kClientCertificateExpiring && !each.is_problem());
+  };
+  return survey.write && survey.write->passed() && std::ranges::all_of(findings, is_outside);
 }
 
 void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, const Subject& subject,

@@ -79,6 +79,7 @@ inline constexpr FindingKind kReadFailed{"ReadFailed", "client"};
 inline constexpr FindingKind kWriteUntried{"WriteUntried", "untried"};
 inline constexpr FindingKind kReadUntried{"ReadUntried", "untried"};
 inline constexpr FindingKind kCertificateExpiring{"CertificateExpiring", "certificate"};
+inline constexpr FindingKind kClientCertificateExpiring{"ClientCertificateExpiring", "certificate"};
 
 // The checks before a migration, each of which also reports a success.
 inline constexpr FindingKind kAccessCheck{"AccessCheck", "access"};

@@ -26,6 +26,7 @@ constexpr auto kFactsFields = [](auto& facts, auto visit) {
   visit("diskFull", facts.disk_full);
   visit("quota", facts.quota_bytes);
   visit("alarms", facts.alarms);
+  visit("memberList", facts.member_list);
 };
 
 constexpr auto kDetailsFields = [](auto& details, auto visit) {
@@ -47,6 +48,7 @@ constexpr auto kDetailsFields = [](auto& details, auto visit) {
   visit("supportedLevel", details.supported_level);
   visit("upgradeWaitSeconds", details.upgrade_wait);
   visit("authRevision", details.auth_revision);
+  visit("expiringClients", details.expiring_clients);
   visit("uptimeSeconds", details.uptime);
   visit("dataAgeSeconds", details.data_age);
   visit("checkIntervalSeconds", details.check_interval);

@@ -63,6 +63,8 @@ struct Details {
   absl::Duration upgrade_wait{};  // until the cluster's level rises, if all members stay connected
 
   uint64_t auth_revision = 0;  // 0: a release up to 1.2.0
+  // As in net/tls/expiring_clients.h.
+  std::map<std::pair<std::string, std::string>, int64_t> expiring_clients{};
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
@@ -91,6 +93,7 @@ struct MemberFacts {
   uint64_t quota_bytes = 0;                  // 0: none
   std::map<std::string, uint64_t> alarms{};  // by type: the member that raised it, or 0
   std::optional<Details> details{};
+  std::optional<std::string> member_list{};  // only on the client port: a MemberList in base64
 
   std::string ReleaseText() const { return release.empty() ? "before 1.0.0" : release; }
   // Its release is older than 1.2.0, so a member of this one does not connect to it.

@@ -7,6 +7,8 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "base/system_cas.h"
+#include "net/tls/expiring_clients.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
@@ -55,8 +57,9 @@ absl::StatusOr<Connector> Connector::ForMember(const Installation& installation,
 
 absl::StatusOr<Connector> Connector::ForApi(const keyring::Keyring& keyring,
                                             const std::string& user,
-                                            const std::vector<std::string>& groups,
+                                            std::vector<std::string> groups,
                                             absl::Duration lifetime) {
+  groups.emplace_back(net::kOneRunOrganization);
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
                           keyring::MakeClientCertificate(keyring.newest().kubernetes_authority,
                                                          user, groups, lifetime, absl::Now()));
@@ -72,7 +75,17 @@ absl::StatusOr<Connector> Connector::ForApi(const keyring::Keyring& keyring,
 absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& url) const {
   PINTLE_ASSIGN_OR_RETURN(std::vector<net::Endpoint> endpoints,
                           net::ParseEndpoints(url, client_tls_));
-  return std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
+  auto client = std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
+  client->set_token(token_);
+  return client;
+}
+
+void Connector::UseClientPorts(const std::vector<std::string>& urls) {
+  peer_tls_ = nullptr;
+  for (size_t i = 0; credentials_ && token_.empty() && i < urls.size(); ++i) {
+    const auto client = Connect(urls[i]);
+    if (client.ok() && (*client)->MemberStatus().ok()) token_ = (*client)->token();
+  }
 }
 
 absl::Status Connector::UseKeyring(const Installation& installation, const std::string& name,
@@ -91,6 +104,7 @@ absl::Status Connector::UseKeyring(const Installation& installation, const std::
   const absl::Time now = absl::Now();
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
                           net::MakeCertificate({.common_name = name,
+                                                .organizations = {net::kOneRunOrganization},
                                                 .server = false,
                                                 .not_before = now - absl::Minutes(5),
                                                 .not_after = now + absl::Hours(24)},

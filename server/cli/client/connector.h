@@ -31,10 +31,12 @@ class Connector {
   static absl::StatusOr<Connector> ForFlags(const ClientFlags& flags);
   // For the Kubernetes API.
   static absl::StatusOr<Connector> ForApi(const keyring::Keyring& keyring, const std::string& user,
-                                          const std::vector<std::string>& groups,
-                                          absl::Duration lifetime);
+                                          std::vector<std::string> groups, absl::Duration lifetime);
 
   absl::StatusOr<std::shared_ptr<Client>> Connect(const std::string& url) const;
+  // Drops peer_tls(), so that a survey uses the client ports. Logs in at one of `urls` if that is
+  // needed, since a learner takes only a token.
+  void UseClientPorts(const std::vector<std::string>& urls);
   // ForMember only.
   const std::shared_ptr<net::TlsPolicy>& peer_tls() const { return peer_tls_; }
 
@@ -50,6 +52,7 @@ class Connector {
   std::shared_ptr<net::TlsPolicy> peer_tls_;
   net::ClientTlsFlags client_tls_;
   std::optional<Credentials> credentials_;
+  std::string token_;
 };
 
 // Where a client on this machine reaches the member.

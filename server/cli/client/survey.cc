@@ -1,5 +1,8 @@
 #include "server/cli/client/survey.h"
 
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
 #include <algorithm>
 #include <future>
 #include <map>
@@ -7,15 +10,20 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/advice.h"
 #include "base/bounded_json.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
+#include "proto/pintle/state.pb.h"
 #include "server/cli/host/data_files.h"
+#include "server/etcd/etcd_face.h"
 #include "server/health/gathering.h"
 #include "server/health/trial_rules.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/peers/peer_join.h"
 
 namespace pintle::server::cli {
@@ -26,6 +34,14 @@ constexpr int kPeerAttempts = 3;
 
 using health::PeerResponse;
 using health::PeerResponses;
+
+absl::StatusOr<std::shared_ptr<Client>> ConnectToPeer(const Connector& connector,
+                                                      const std::string& url) {
+  replica::PeerAddress address;
+  if (connector.peer_tls() == nullptr || !replica::ParsePeerUrl(url, address))
+    return absl::InvalidArgumentError("invalid peer URL");
+  return std::make_shared<Client>(net::EndpointOf(address, connector.peer_tls()));
+}
 
 PeerResponse AskPeer(const Connector& connector, const std::string& url) {
   replica::PeerAddress address;
@@ -46,12 +62,45 @@ PeerResponse AskPeer(const Connector& connector, const std::string& url) {
   return response;
 }
 
+// The list has each member's client URLs in the place of its peer URLs, and the other way around,
+// so that health::GatherSurvey follows the former.
+PeerResponse AskClientPort(const Connector& connector, const std::string& url) {
+  absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+  if (!facts.ok()) return {facts.status()};
+  PeerResponse response{absl::NotFoundError("it has no member list yet"), *std::move(facts)};
+  replica::JoinFacts listing{response.cluster_id(), raft::Index(response.facts->applied), {}};
+  pintlepb::MemberList list;
+  std::string bytes;
+  if (!absl::Base64Unescape(response.facts->member_list.value_or(""), &bytes) ||
+      !list.ParseFromString(bytes) || !replica::FromProto(list, listing.list) ||
+      listing.list.members.empty())
+    return response;
+  for (replica::ClusterMember& each : listing.list.members) each.peer_urls.swap(each.client_urls);
+  response.listing = std::move(listing);
+  return response;
+}
+
+absl::StatusOr<std::string> FetchFactsText(Client& client, bool is_peer_port) {
+  constexpr absl::Duration kTimeout = absl::Seconds(3);
+  if (is_peer_port) {
+    PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response,
+                            client.Send({.target = std::string(health::kFactsPath)}, kTimeout));
+    return response.status == 200 ? response.body : "";
+  }
+  const auto text = client.Call<google::protobuf::StringValue>(etcd::kFactsMethod,
+                                                               google::protobuf::Empty(), kTimeout);
+  if (absl::IsUnimplemented(text.status()))
+    return absl::UnimplementedError("it is etcd, or an older release of Pintle");
+  return text.ok() ? absl::StatusOr<std::string>(text->value()) : text.status();
+}
+
 void AskPeers(const Connector& connector, const std::vector<std::string>& urls,
               PeerResponses& responses) {
   std::map<std::string, std::future<PeerResponse>> asked;
   for (const std::string& url : urls) {
     if (responses.contains(url) || asked.contains(url)) continue;
-    asked[url] = std::async(std::launch::async, AskPeer, std::cref(connector), url);
+    asked[url] = std::async(std::launch::async, connector.peer_tls() ? AskPeer : AskClientPort,
+                            std::cref(connector), url);
   }
   for (auto& [url, response] : asked) responses[url] = response.get();
 }
@@ -60,18 +109,15 @@ void AskPeers(const Connector& connector, const std::vector<std::string>& urls,
 
 absl::StatusOr<health::MemberFacts> FetchFacts(const Connector& connector,
                                                const std::string& peer_url) {
-  replica::PeerAddress address;
-  if (!replica::ParsePeerUrl(peer_url, address))
-    return absl::InvalidArgumentError("invalid peer URL");
-  Client client(net::EndpointOf(address, connector.peer_tls()));
+  const bool is_peer_port = connector.peer_tls() != nullptr;
+  PINTLE_ASSIGN_OR_RETURN(const auto client, is_peer_port ? ConnectToPeer(connector, peer_url)
+                                                          : connector.Connect(peer_url));
   // The first request makes the member measure what needs its disk.
   constexpr int kMaxRequests = 20;
   for (int request = 1;; ++request) {
-    PINTLE_ASSIGN_OR_RETURN(
-        const net::HttpClientResponse response,
-        client.Send({.target = std::string(health::kFactsPath)}, absl::Seconds(3)));
-    std::optional<health::MemberFacts> facts = health::ParseFacts(response.body);
-    if (response.status != 200 || !facts) return absl::UnavailableError("unexpected response");
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, FetchFactsText(*client, is_peer_port));
+    std::optional<health::MemberFacts> facts = health::ParseFacts(text);
+    if (!facts) return absl::UnavailableError("unexpected response");
     if (!facts->details || facts->details->is_measured || request == kMaxRequests)
       return *std::move(facts);
     absl::SleepFor(absl::Milliseconds(5 * request));
@@ -109,6 +155,20 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
   return TakeSurvey(connector, urls, identity ? identity->cluster_id : 0);
 }
 
+absl::StatusOr<Survey> SurveyAsClient(const Connector& connector,
+                                      const std::vector<std::string>& endpoints) {
+  absl::StatusOr<Survey> survey = TakeSurvey(connector, endpoints, /*cluster_id=*/0);
+  if (!survey.ok()) {
+    return base::WithAdvice(
+        survey.status(),
+        "Check the endpoints, and --cacert, --cert and --key. With etcd authentication, the user "
+        "needs the role root, and a password needs a quorum.");
+  }
+  for (replica::ClusterMember& each : survey->list.members) each.peer_urls.swap(each.client_urls);
+  for (MemberReport& each : survey->members) each.member.peer_urls.swap(each.member.client_urls);
+  return survey;
+}
+
 absl::Status RetryTrial(absl::FunctionRef<absl::Status(absl::Duration)> attempt) {
   const absl::Time deadline = base::MonotonicNow() + health::kTrialTimeout;
   while (true) {
@@ -125,16 +185,13 @@ absl::Status SendTrialWrite(Client& client, absl::Duration timeout) {
 }
 
 absl::Status AskForTrialWrite(const Connector& connector, const std::string& peer_url) {
-  replica::PeerAddress address;
-  if (!replica::ParsePeerUrl(peer_url, address))
-    return absl::InvalidArgumentError("invalid peer URL");
-  Client client(net::EndpointOf(address, connector.peer_tls()));
+  PINTLE_ASSIGN_OR_RETURN(const auto client, ConnectToPeer(connector, peer_url));
   std::optional<uint64_t> earlier;  // a write that began before the question proves nothing
   const absl::Time deadline = base::MonotonicNow() + health::kTrialTimeout;
   for (; base::MonotonicNow() < deadline; absl::SleepFor(health::kTrialPause)) {
     PINTLE_ASSIGN_OR_RETURN(
         const net::HttpClientResponse response,
-        client.Send({.target = std::string(health::kTrialWritePath)}, health::kTrialTimeout));
+        client->Send({.target = std::string(health::kTrialWritePath)}, health::kTrialTimeout));
     nlohmann::json state = base::ParseJson(response.body);
     if (!state.is_object() || !state["begun"].is_number_integer() ||
         !state["committed"].is_number_integer())

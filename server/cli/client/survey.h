@@ -19,7 +19,8 @@ using health::VoterCount;
 // By name, ID, or the address that `config` has for the name. Null: there is no such member.
 const MemberReport* FindByName(const Survey& survey, const std::string& name, const Config& config);
 
-// What the member that listens there publishes.
+// What the member that listens there publishes. After Connector::UseClientPorts, it is a client
+// URL.
 absl::StatusOr<health::MemberFacts> FetchFacts(const Connector& connector,
                                                const std::string& peer_url);
 
@@ -30,6 +31,11 @@ absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
 // The cluster that this machine's data belongs to or, without data, that its settings name.
 absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
                                         const Connector& connector);
+
+// Through the client ports of `endpoints` and of the members that they list, which needs root if
+// authentication is on. Each report's `url` is a client URL.
+absl::StatusOr<Survey> SurveyAsClient(const Connector& connector,
+                                      const std::vector<std::string>& endpoints);
 
 // A trial changes nothing, so it is repeated after an election. `attempt` gets the time left.
 absl::Status RetryTrial(absl::FunctionRef<absl::Status(absl::Duration)> attempt);

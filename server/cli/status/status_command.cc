@@ -2,17 +2,25 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "net/tls/certificates.h"
+#include "net/tls/expiring_clients.h"
+#include "server/activity/printable.h"
 #include "server/cli/client/top_client.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/archive_lead.h"
 #include "server/cli/status/status_output.h"
 #include "server/cli/status/trials.h"
 #include "server/health/causes.h"
+#include "server/health/diagnosis.h"
 #include "server/health/gathering.h"
 
 namespace pintle::server::cli {
@@ -48,8 +56,63 @@ void ExplainFindings(Client& client, std::vector<Finding>& findings) {
   if (const auto top = FetchTop(client, with_keys); top.ok()) health::AddCauses(*top, findings);
 }
 
+// Not in health::Diagnose, whose findings the web UI also shows to users who are not root.
+void AddClientCertificates(const std::string& own_file, StatusReport& report) {
+  const absl::Time now = absl::Now();
+  const auto add = [&](const std::string& name, const std::string& what, absl::Time expiry) {
+    if (expiry == absl::InfinitePast() || expiry - now >= net::kClientExpiryWarning) return;
+    report.findings.push_back(health::Warning(
+        health::kinds::kClientCertificateExpiring,
+        what + (expiry > now ? " expires in " + health::AgeText(expiry - now) : " has expired"),
+        "Issue a new one for that client (docs/certificates.md).", {name}));
+  };
+  add(own_file, "this command's client certificate " + own_file,
+      net::EndOf(base::ReadOrEmpty(own_file)));
+  std::map<std::pair<std::string, std::string>, int64_t> used;
+  for (const MemberReport& member : report.survey.members) {
+    if (const health::Details* details = member.details())
+      used.insert(details->expiring_clients.begin(), details->expiring_clients.end());
+  }
+  for (const auto& [client, expiry] : used) {
+    const std::string name = activity::Printable(client.first);
+    add(name,
+        absl::StrCat("the certificate of the client \"", name, "\" at ",
+                     activity::Printable(client.second)),
+        absl::FromUnixSeconds(expiry));
+  }
+}
+
+// `member`: gives the credentials that the flags lack; may be null.
+absl::StatusOr<StatusReport> GatherRemoteStatus(const Context& context, const Installation* member,
+                                                const std::string& listed) {
+  PINTLE_ASSIGN_OR_RETURN(Connector connector, member != nullptr
+                                                   ? Connector::ForMember(*member, context.client)
+                                                   : Connector::ForFlags(context.client));
+  const std::vector<std::string> endpoints = absl::StrSplit(listed, ',', absl::SkipEmpty());
+  PINTLE_RETURN_IF_ERROR(connector.Connect(listed).status());
+  connector.UseClientPorts(endpoints);
+  const absl::StatusOr<Survey> survey = SurveyAsClient(connector, endpoints);
+  if (!survey.ok()) return StatusReport{.findings = {health::SurveyFailure(survey.status())}};
+  StatusReport report{.survey = *survey};
+  const std::shared_ptr<Client> working = TryCluster(connector, report.survey);
+  for (MemberReport& each : report.survey.members) each.url.clear();  // no member has moved there
+  report.findings = health::Diagnose(report.survey);
+  if (working != nullptr) ExplainFindings(*working, report.findings);
+  return report;
+}
+
 absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
-  PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(context.member));
+  const bool is_named = context.member.names_one();
+  if (!context.endpoint.empty() && !is_named)
+    return GatherRemoteStatus(context, nullptr, context.endpoint);
+  const absl::StatusOr<Installation> found = FindInstallation(context.member);
+  if (const std::string listed = VariableOrEmpty("ETCDCTL_ENDPOINTS");
+      absl::IsNotFound(found.status()) && !is_named && !listed.empty())
+    return GatherRemoteStatus(context, nullptr, listed);
+  PINTLE_RETURN_IF_ERROR(found.status());
+  const Installation& installation = *found;
+  if (!context.endpoint.empty())
+    return GatherRemoteStatus(context, &installation, context.endpoint);
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
                           ConnectorForStatus(installation, context.client));
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
@@ -66,13 +129,15 @@ absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
 }  // namespace
 
 absl::Status StatusCommand(CLI::App& app, Context& context) {
+  app.get_option("--endpoint")->check(NotEmpty())->description("Client URLs, to ask from anywhere");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   // ETCDCTL_USER may be set for etcdctl. Asking a script would wait for its input, or consume it.
   ClientFlags& login = context.client;
   const bool would_ask = login.password.empty() && login.user.find(':') == std::string::npos;
   const bool has_flag = std::ranges::count(app.parse_order(), app.get_option("--user")) > 0;
   if (would_ask && !has_flag && isatty(STDIN_FILENO) == 0) login.user.clear();
-  PINTLE_ASSIGN_OR_RETURN(const StatusReport report, GatherStatus(context));
+  PINTLE_ASSIGN_OR_RETURN(StatusReport report, GatherStatus(context));
+  AddClientCertificates(login.tls.cert_file, report);
   Report().update(StatusJson(report));
   if (!context.wants_json) std::cout << StatusTable(report);
   context.exit_status = health::HasProblem(report.findings) ? 1 : 0;

@@ -139,7 +139,9 @@ std::shared_ptr<Client> TryCluster(const Connector& connector, Survey& survey) {
   std::vector<TrialRoute> routes;
   for (MemberReport& report : survey.members) {
     if (!ClaimsToServe(report)) continue;
-    for (const std::string& url : report.member.client_urls)
+    // From a workstation, the advertised URLs may be out of reach.
+    const bool is_remote = connector.peer_tls() == nullptr;
+    for (const std::string& url : is_remote ? std::vector{report.url} : report.member.client_urls)
       routes.push_back({&report, {.url = url}});
   }
   ForEachInParallel(routes, [&](TrialRoute& route) {

@@ -62,6 +62,7 @@ constexpr auto kTable = std::to_array<AuthRow>({
     {"/v3electionpb.Election/Resign", kInside},
     {"/pintle.Activity/Top", kRoot},
     {"/pintle.Backup/Stored", kRoot},
+    {"/pintle.Status/Facts", kRoot},
     {"/pintle.Upgrade/Finish", kRoot},
     {"/grpc.health.v1.Health/Check", kAnybody},
     {"/grpc.health.v1.Health/Watch", kAnybody},

@@ -21,7 +21,8 @@ struct MethodAccess {
 };
 
 MethodAccess AccessOfMethod(std::string_view path) {
-  if (path == "/etcdserverpb.Maintenance/Status" || path == "/etcdserverpb.Cluster/MemberList")
+  if (path == "/etcdserverpb.Maintenance/Status" || path == "/etcdserverpb.Cluster/MemberList" ||
+      path == kFactsMethod)
     return {Access::kStatus, Access::kStatus};
   if (path == "/etcdserverpb.Maintenance/Snapshot") return {Access::kLocalCopy, Access::kLocalCopy};
   // These return no keys, and concern only this member's files.

@@ -1,7 +1,8 @@
-// Pintle's own RPC behind `pintle top`. It is for the user root.
+// Pintle's own RPCs behind `pintle top` and `pintle status --endpoints`. They are for the user
+// root.
 //
-// The request is a google.protobuf.BoolValue: whether to measure the keys too. The response is a
-// StringValue with the JSON of /page/top.
+// Top takes a google.protobuf.BoolValue: whether to measure the keys too. Facts takes an Empty.
+// Each returns a StringValue: the JSON of /page/top, and of health/member_facts.h.
 #pragma once
 
 #include "net/grpc/grpc.h"
@@ -9,7 +10,7 @@
 
 namespace pintle::server::etcd {
 
-// Without EtcdFaceOptions::top, it adds nothing.
+// Adds those for which EtcdFaceOptions has a function.
 void RegisterTop(net::GrpcRouter& router, const ServicePtr& service);
 
 }  // namespace pintle::server::etcd
