@@ -1,4 +1,9 @@
-replicas: 3              # 1, 3, 5 or 7; set it at installation
+replicas: 3              # 1, 3, 5 or 7; change it to grow or shrink the cluster
+
+# The objects are named after the release. Another name is another cluster, so choose it at installation.
+nameOverride: ""         # RELEASE-THIS
+fullnameOverride: ""     # only this
+clusterDomain: cluster.local
 
 image:
   repository: localhost/pintle/etcd
@@ -6,11 +11,22 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []        # example: [{name: my-registry}]
 
-# Mutual TLS needs a Secret with the keys RELEASE-0.keyring, RELEASE-1.keyring and so on, from `pintle certs`.
-keyringSecret: ""        # default: RELEASE-keyrings
-# Plain HTTP without keyrings: every pod that reaches the members can read and change all data.
+# By default, a Job generates a keyring once, into the Secret NAME-keyrings. The members make their certificates from it.
+keyringSecret: ""        # your own Secret with a keyring
+keyringKey: ""           # its key; default: NAME-0.keyring. A pod that has a key POD.keyring uses that.
+tls:
+  secret: ""             # instead of a keyring: a Secret with ca.crt, tls.crt and tls.key
+  issuerRef: {}          # instead of a keyring: cert-manager's issuer. Example: {kind: Issuer, name: store-ca}
+  extraNames: []         # more host names and addresses for the certificates, such as a load balancer's
+# Plain HTTP: without a password, every pod that reaches the members can read and change all data.
 insecure: false
-# Also serve the Kubernetes API on the Service's port 6443. Needs keyrings. Leave it off under a kube-apiserver.
+
+auth:
+  rootPasswordSecret: ""   # enables etcd's authentication; read when a pod starts
+  rootPasswordKey: password
+  requireClientCertificates: false  # in addition to the password
+
+# Also serve the Kubernetes API on the Service's port 6443. Needs a keyring. Leave it off under a kube-apiserver.
 kubernetesApi: false
 # The pods found a cluster if all of their volumes are empty, and the archive does not hold this cluster.
 # With false, they only ever join a running one.
@@ -28,20 +44,39 @@ archive:
   credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; read when a pod starts
   keySecret: ""          # with the key "key", from `openssl rand -base64 32`; without it, the archive is not encrypted
 
-# If all volumes are empty and bootstrap is true, the members start from this. It uses the archive's two Secrets.
-restore:
-  from: ""               # an archive's URL, or the path of a Pintle or etcd backup in one of extraVolumeMounts
-  at: ""                 # required for an archive and several replicas: a revision or an RFC 3339 time, from `pintle archive list`
+restore:                 # it uses the archive's two Secrets
+  automatic: false       # if all volumes are empty, restore the newest state of archive.url
+  id: ""                 # a new ID replaces the cluster's data, once. Without one, only empty volumes are restored.
+  from: ""               # an archive's URL, a backup's (s3://….db), or its path in one of extraVolumeMounts; default with an ID: archive.url
+  at: ""                 # for an archive: a revision or an RFC 3339 time, from `pintle archive list`
   series: ""             # if the archive holds several clusters
   allowUnencrypted: false  # read an archive without a key, although archive.keySecret is set
-  acceptDataLoss: false  # restore although this state has been restored before, and the archive has later writes
+  acceptDataLoss: false  # restore although the log says that writes would be lost
 
-extraVolumes: []         # example: [{name: backups, persistentVolumeClaim: {claimName: etcd-backups}}]
-extraVolumeMounts: []    # example: [{name: backups, mountPath: /backups}]
+backup:                  # backups are not encrypted
+  schedule: ""           # example: "0 * * * *"
+  keep: 24
+  claim: ""              # a PersistentVolumeClaim to write to
+  url: ""                # or s3://BUCKET/PREFIX/?endpoint=URL&region=REGION
+  credentialsSecret: ""  # default: archive.credentialsSecret
+
+service:                 # for clients
+  type: ClusterIP
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+serviceAccount:          # of the members and the backups
+  name: ""               # an existing one; default: the chart creates NAME-members
+  annotations: {}        # example: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/store"}
+rbac:
+  create: true           # with false, grant the rules of templates/access.yaml yourself
 
 podMonitor:              # for the Prometheus Operator
   enabled: false
   interval: ""
+  labels: {}
+prometheusRule:          # Pintle's alerts, for the PodMonitor's metrics
+  enabled: false
   labels: {}
 
 networkPolicy:           # only members reach the peer port
@@ -55,6 +90,18 @@ settings: {}
 resources:               # a member sizes its caches by the memory limit
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 2Gi}
+affinity: {}             # default: different nodes, if possible
+topologySpreadConstraints: []  # labelSelector defaults to the members
+extraVolumes: []         # example: [{name: backups, persistentVolumeClaim: {claimName: etcd-backups}}]
+extraVolumeMounts: []    # example: [{name: backups, mountPath: /backups}]
+
+# The rest also applies to the pods of the Job and of the backups.
+extraEnv: []             # example: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]; not for the Job
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
-affinity: {}             # default: different nodes, if possible
+podSecurityContext: {}   # merged into the default, whose runAsUser, runAsGroup and fsGroup are 65532
+platformAssignsUser: false  # leave those three out, as OpenShift requires
+containerSecurityContext: {}  # merged into the default

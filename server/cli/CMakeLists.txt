@@ -8,6 +8,8 @@ pintle_sources(pintle_server
     certs/api_keyring.cc
     certs/certs_command.cc
     certs/join_command.cc
+    chart/chart_command.cc
+    chart/pod_restore.cc
     client/client.cc
     client/connector.cc
     client/credentials.cc
@@ -60,6 +62,7 @@ pintle_sources(pintle_server
     member/resume.cc
     member/run_command.cc
     member/start_empty.cc
+    member/stateful_set.cc
     migrate/api/api_check.cc
     migrate/api/api_server.cc
     migrate/api/api_switch.cc

@@ -180,6 +180,18 @@ constexpr Command kCommands[] = {
      "Raise the feature level now, which ends the possibility of a rollback", "",
      "Every member must be connected, and run this release. It also cancels a hold."},
 
+    {.summary = "Helm chart commands"},
+    {"chart", nullptr, 0, "Steps that the Helm chart's pods run by themselves"},
+    {"chart keyring", ChartKeyringCommand, kBadInputFails,
+     "Create the Secret with a keyring, unless it exists",
+     "store store-keyrings store-0.keyring -n default"},
+    {"chart restore", ChartRestoreCommand, kMayLoseData | kServes,
+     "Restore together with the other pods if that is due, then run the member", "--automatic",
+     "PINTLE_RESTORE_ID names the request that --from and --at describe. It runs once."},
+    {"chart stop", ChartStopCommand, kBadInputFails,
+     "Before a pod stops, remove the members that the StatefulSet no longer has",
+     "store -n default"},
+
     {.summary = "Controller commands"},
     {"controllers", ControllersCommand, kServes, "Run the controllers against a cluster's API",
      "--kubeconfig admin.kubeconfig --simulated-nodes 2",

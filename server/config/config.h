@@ -79,6 +79,7 @@ struct Config {
   bool accept_data_loss = false;
   bool is_recovering = false;  // `pintle member recover` has forced the new cluster, for this start
   absl::Duration backup_max_age = absl::Hours(48);  // 0: any
+  std::string restore_id;  // of the last restore that the Helm chart has asked for; no flag
   ArchiveConfig archive;
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;

@@ -25,6 +25,7 @@ std::vector<Flag> MakeFlags() {
   add("Member", MemberFlags());
   add("Cluster", ClusterFlags());
   add("Security", SecurityFlags());
+  add("Security", TlsProtocolFlags());
   add("Transport", TransportFlags());
   add("Logging", LoggingFlags());
   add("Store maintenance", UpkeepFlags());

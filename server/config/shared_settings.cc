@@ -74,6 +74,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
   // A member that was never given an API, such as a small third one, contradicts neither value.
   if (!config.api_enabled || !config.api_listen_urls.empty())
     settings["api-enabled"] = TruthText(config.api_enabled);
+  if (!config.restore_id.empty()) settings["restore-id"] = config.restore_id;
   for (auto& [name, value] : settings) value.resize(std::min(value.size(), kMaxSharedValueBytes));
   return settings;
 }

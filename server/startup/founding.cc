@@ -41,12 +41,6 @@ std::string EmptyStartPath(const Config& config) {
   return config.data_dir + storage::kStartEmptyPath;
 }
 
-bool IsEmptyStartRequested(const Config& config) {
-  const absl::StatusOr<std::string> boot =
-      storage::MakePosixFileSystem()->ReadWhole(EmptyStartPath(config));
-  return boot.ok() && *boot == replica::SteadyClock().BootId();
-}
-
 // A location can hang, and the member must still notice a signal, or that its cluster is running.
 // So the archive is listed on a thread that may be left behind.
 class ArchiveSearch {
@@ -200,6 +194,12 @@ absl::Status GuardFounding(const Config& config, bool is_unattended,
   return files->Exists(request) ? files->Remove(request) : absl::OkStatus();
 }
 
+bool IsEmptyStartRequested(const Config& config) {
+  const absl::StatusOr<std::string> boot =
+      storage::MakePosixFileSystem()->ReadWhole(EmptyStartPath(config));
+  return boot.ok() && *boot == replica::SteadyClock().BootId();
+}
+
 absl::Status RequestEmptyStart(const Config& config) {
   const std::string path = EmptyStartPath(config);
   PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*storage::MakePosixFileSystem(), path,
@@ -214,7 +214,13 @@ std::vector<uint64_t> SettingsIdsOf(const Config& config) {
   // A keyring has a random token, which stays when its members get other addresses.
   if (config.initial_cluster_token != Config().initial_cluster_token)
     ids.push_back(base::Hash64(config.initial_cluster_token, 0));
+  if (!config.restore_id.empty()) ids.push_back(RestoreIdHashOf(config));
   return ids;
+}
+
+// Another cluster at the same location may use the same ID.
+uint64_t RestoreIdHashOf(const Config& config) {
+  return base::Hash64(config.initial_cluster.front().peer_urls.front() + config.restore_id, 0);
 }
 
 std::vector<uint64_t> FoundersOf(const Config& config) {

@@ -43,9 +43,11 @@ absl::Status GuardFounding(const Config& config, bool is_unattended,
 // `pintle member start-empty` leaves a request in the data directory, which ends that wait. It
 // counts for one start, and only until the machine reboots.
 absl::Status RequestEmptyStart(const Config& config);
+bool IsEmptyStartRequested(const Config& config);
 
 // For archive::Origin.
 std::vector<uint64_t> SettingsIdsOf(const Config& config);
+uint64_t RestoreIdHashOf(const Config& config);  // one of them, with Config::restore_id
 // For replica::MemberOptions. Empty if the cluster came from etcd's files.
 std::vector<uint64_t> FoundersOf(const Config& config);
 

@@ -84,7 +84,7 @@ LAYERS = {
                         "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
     "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "cluster", "status", "top", "migrate", "backup",
-                    "undo", "upgrade", "salvage", "certs", "controllers", "envtest", "."],
+                    "undo", "chart", "upgrade", "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["meta", "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",

@@ -3,7 +3,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "pintle.name" . }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
 spec:
   podSelector:
@@ -14,6 +14,13 @@ spec:
   - from:
     - podSelector:
         matchLabels: {{- include "pintle.labels" . | nindent 10 }}
+  {{- if (.Values.backup | default dict).schedule }}
+  - from:
+    - podSelector:
+        matchLabels: {{- include "pintle.taskLabels" (list . "backup") | nindent 10 }}
+    ports:
+    - {port: 2379}
+  {{- end }}
   {{- /* An empty list would admit everyone. */}}
   {{- $namespace := list (dict "podSelector" dict) }}
   - from: {{ toJson ($policy.clients | default $namespace) }}

@@ -3,7 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "pintle.name" . }}
   labels: {{ toJson (merge (include "pintle.labels" . | fromYaml) ($monitor.labels | default dict)) }}
 spec:
   jobLabel: app.kubernetes.io/name  # the alerts select jobs that are named after pintle or etcd

@@ -1,10 +1,18 @@
+{{- $service := .Values.service | default dict -}}
 # For clients: the members that are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "pintle.name" . }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  type: {{ $service.type | default "ClusterIP" }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{- include "pintle.labels" . | nindent 4 }}
   ports:
   - {name: client, port: 2379}
@@ -16,7 +24,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-members
+  name: {{ include "pintle.name" . }}-members
   labels: {{- include "pintle.labels" . | nindent 4 }}
 spec:
   clusterIP: None

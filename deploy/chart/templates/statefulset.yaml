@@ -1,35 +1,44 @@
+{{- include "pintle.checks" . }}
+{{- $name := include "pintle.name" . }}
 {{- $replicas := include "pintle.replicas" . | int }}
-{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
-{{- if lt $replicas $running }}{{ fail "replicas cannot be lowered: the removed members would still count for the quorum" }}{{ end }}
-{{- $restores := and (include "pintle.mayFound" . | eq "true") (.Values.restore | default dict).from -}}
+{{- $restore := .Values.restore | default dict }}
+{{- $command := list "pintle" "member" "run" }}
+{{- $variables := dict "PINTLE_STATEFUL_SET" $name }}
+{{- if (.Values.auth | default dict).rootPasswordSecret }}{{ $_ := set $variables "PINTLE_ENABLE_AUTH" "true" }}{{ end }}
+{{- if and (or $restore.id $restore.automatic) (not .Values.recoverFrom) }}
+{{- $command = concat (list "pintle" "chart" "restore") (include "pintle.restoreFlags" . | fromJsonArray) }}
+{{- with $restore.from }}{{ $command = append $command (printf "--from=%s" .) }}{{ end }}
+{{- if $restore.automatic }}{{ $command = append $command "--automatic" }}{{ end }}
+{{- with $restore.id }}{{ $_ := set $variables "PINTLE_RESTORE_ID" (include "pintle.text" .) }}{{ end }}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ $name }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
+  annotations:
+    pintle.dev/members: {{ quote $replicas }}  # a pod that stops removes the members above this number
 spec:
   {{- if .Values.recoverFrom }}
-  {{- $ordinal := trimPrefix (printf "%s-" .Release.Name) (toString .Values.recoverFrom) }}
+  {{- $ordinal := trimPrefix (printf "%s-" $name) (toString .Values.recoverFrom) }}
   {{- if not (has $ordinal (until $replicas | toStrings)) }}{{ fail "recoverFrom must be the name of one of the pods" }}{{ end }}
   replicas: 1
   ordinals: {start: {{ $ordinal }}}
   {{- else }}
   replicas: {{ $replicas }}
   {{- end }}
-  serviceName: {{ .Release.Name }}-members
+  serviceName: {{ $name }}-members
   podManagementPolicy: Parallel  # no member is ready before a second one runs
   selector:
     matchLabels: {{- include "pintle.labels" . | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "pintle.labels" . | nindent 8 }}
+    metadata: {{- include "pintle.podMetadata" (list . (include "pintle.labels" .)) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "pintle.podSpec" . | nindent 6 }}
+      serviceAccountName: {{ include "pintle.serviceAccount" . }}
+      serviceAccount: {{ include "pintle.serviceAccount" . }}  # the server adds this alias, and a rollback would otherwise keep it
+      automountServiceAccountToken: true
       terminationGracePeriodSeconds: 90  # thousands of API clients are sent to the other members over up to a minute
-      enableServiceLinks: false  # a Service named etcd would add ETCD_* variables
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
       {{- if .Values.affinity }}
       affinity: {{ toJson .Values.affinity }}
       {{- else }}
@@ -42,23 +51,24 @@ spec:
               labelSelector:
                 matchLabels: {{- include "pintle.labels" . | nindent 18 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      {{- if $restores }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+      {{- range . }}
+      - {{ include "pintle.merged" (list (dict "labelSelector" (dict "matchLabels" (include "pintle.labels" $ | fromYaml))) .) }}
+      {{- end }}
+      {{- end }}
+      {{- if and (include "pintle.mayFound" . | eq "true") $restore.from (not $restore.id) }}
       initContainers:
       - name: restore
-        command: {{ include "pintle.restoreCommand" . }}
-        {{- include "pintle.container" (dict "waitsForMembers" true "Values" .Values "Release" .Release "Chart" .Chart) | nindent 8 }}
+        command: {{ concat (list "pintle" "snapshot" "restore" $restore.from "--if-new") (include "pintle.restoreFlags" . | fromJsonArray) | toJson }}
+        {{- include "pintle.memberContainer" (list . (dict "PINTLE_WAIT_FOR_MEMBERS" "true")) | nindent 8 }}
       {{- end }}
       containers:
       - name: pintle
-        command: [pintle, member, run]  # a member that has lost its volume replaces itself
-        {{- include "pintle.container" . | nindent 8 }}
+        command: {{ toJson $command }}  # a member that has lost its volume replaces itself
+        {{- include "pintle.memberContainer" (list . $variables) | nindent 8 }}
+        lifecycle:
+          preStop: {exec: {command: {{ list "pintle" "chart" "stop" $name "--namespace" .Release.Namespace | toJson }}}}
         ports:
         - {name: client, containerPort: 2379}
         - {name: peer, containerPort: 2380}
@@ -69,9 +79,7 @@ spec:
         livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 8}
       volumes:
       - {name: tmp, emptyDir: {}}
-      {{- if not .Values.insecure }}
-      - {name: keyrings, secret: {secretName: {{ include "pintle.keyringSecret" . | quote }}, defaultMode: 0440}}
-      {{- end }}
+      {{- include "pintle.tlsVolume" . | indent 6 }}
       {{- with (.Values.archive | default dict).keySecret }}
       - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}}
       {{- end }}

@@ -12,8 +12,10 @@
 #include "server/archive/reader/own_series.h"
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
+#include "server/cli/backup/backup_place.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/past/export.h"
 #include "server/startup/api_options.h"
 #include "server/startup/archiving.h"
 #include "server/startup/founding.h"
@@ -52,6 +54,44 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
   PINTLE_RETURN_IF_ERROR(permit.status());
   return NewMemberCheck{
       .is_new = true, .founds_cluster = !permit->is_late, .port = std::move(permit->port)};
+}
+
+absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
+                                                          RestoreRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
+  options.source.from = request.file;
+  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
+  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::Open(options.source);
+  std::unique_ptr<Scratch> scratch;
+  if (absl::IsNotFound(opened.status()) && options.at.empty() &&
+      request.file.starts_with("s3://")) {
+    // The URL may name a backup instead.
+    PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(request.file, options));
+    const absl::StatusOr<std::string> copy = place.Fetch(scratch);
+    if (!copy.ok()) return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
+    request.file = *copy;
+    return scratch;
+  }
+  // The members that start first would archive a newer state for the others.
+  const bool is_fixed =
+      when.revision || (when.time && when.time == ParseWhen(options.at, absl::UnixEpoch())->time);
+  if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
+    return options.context.UsageError(
+        "with --if-new, --at must be a revision or a time, the same for all members");
+  PINTLE_RETURN_IF_ERROR(opened.status());
+  const std::unique_ptr<Past>& past = *opened;
+  PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
+  PINTLE_ASSIGN_OR_RETURN(scratch, Scratch::Create());
+  request.file = scratch->PathOf("backup.db");
+  PINTLE_ASSIGN_OR_RETURN(request.name, ExportState(*past, moment, scratch->files(), request.file));
+  absl::StrAppend(&request.name, " of the archive");
+  // Members that do not share their archive can have different revisions for one time.
+  request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
+                                                archive::TimeText(*when.time))
+                                 : absl::StrCat("with --at ", moment.revision);
+  if (!options.source.series.empty())
+    absl::StrAppend(&request.for_others, " --series ", options.source.series);
+  return scratch;
 }
 
 absl::Status CheckRestoreIsFirst(const Installation& installation, const RestoreRequest& request) {

@@ -6,6 +6,8 @@
 #include "absl/status/statusor.h"
 #include "server/cli/host/installation.h"
 #include "server/cli/member/procedures.h"
+#include "server/cli/past/past_options.h"
+#include "server/cli/past/scratch.h"
 #include "server/replica/peers/founder_port.h"
 
 namespace pintle::server::cli {
@@ -21,6 +23,11 @@ struct NewMemberCheck {
 // `waits_for_members`, this blocks until every other initial member has responded.
 absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation,
                                                 bool waits_for_members);
+
+// Writes a state of an archive as a backup, which the rest of the restore takes like any other.
+// `request.file`: the archive, or a backup in S3; empty: the member's archive.
+absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
+                                                          RestoreRequest& request);
 
 // A restore that stays in a deployment's settings runs again once all volumes are lost. Fails if
 // the member's archive has gone on from an earlier restore of that backup, or cannot be read.

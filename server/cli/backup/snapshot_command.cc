@@ -23,7 +23,6 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/directory_lock.h"
 #include "server/cli/member/procedures.h"
-#include "server/cli/past/export.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/past/scratch.h"
 #include "server/config/config.h"
@@ -154,50 +153,6 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
       arguments.initial_cluster_token == "etcd-cluster" ? "" : " and --initial-cluster-token");
   std::fflush(stdout);
   return ReportOrigin(*snapshot);
-}
-
-absl::StatusOr<std::string> FetchBackup(const std::string& url, const PastOptions& past,
-                                        std::unique_ptr<Scratch>& scratch) {
-  PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(url, past));
-  return place.Fetch(scratch);
-}
-
-// A backup in a scratch directory, which the rest of the restore takes like any other.
-absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
-                                                          RestoreRequest& request) {
-  PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
-  options.source.from = request.file;
-  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
-  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::Open(options.source);
-  std::unique_ptr<Scratch> scratch;
-  if (absl::IsNotFound(opened.status()) && options.at.empty() &&
-      request.file.starts_with("s3://")) {
-    // The URL may name a backup instead.
-    const absl::StatusOr<std::string> copy = FetchBackup(request.file, options, scratch);
-    if (!copy.ok()) return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
-    request.file = *copy;
-    return scratch;
-  }
-  // The members that start first would archive a newer state for the others.
-  const bool is_fixed =
-      when.revision || (when.time && when.time == ParseWhen(options.at, absl::UnixEpoch())->time);
-  if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
-    return options.context.UsageError(
-        "with --if-new, --at must be a revision or a time, the same for all members");
-  PINTLE_RETURN_IF_ERROR(opened.status());
-  const std::unique_ptr<Past>& past = *opened;
-  PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
-  PINTLE_ASSIGN_OR_RETURN(scratch, Scratch::Create());
-  request.file = scratch->PathOf("backup.db");
-  PINTLE_ASSIGN_OR_RETURN(request.name, ExportState(*past, moment, scratch->files(), request.file));
-  absl::StrAppend(&request.name, " of the archive");
-  // Members that do not share their archive can have different revisions for one time.
-  request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
-                                                archive::TimeText(*when.time))
-                                 : absl::StrCat("with --at ", moment.revision);
-  if (!options.source.series.empty())
-    absl::StrAppend(&request.for_others, " --series ", options.source.series);
-  return scratch;
 }
 
 absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
@@ -368,7 +323,8 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   const backup::Progress progress = TerminalProgress();
   std::unique_ptr<Scratch> scratch;
   if (file.starts_with("s3://")) {
-    PINTLE_ASSIGN_OR_RETURN(file, FetchBackup(file, past, scratch));
+    PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
+    PINTLE_ASSIGN_OR_RETURN(file, place.Fetch(scratch));
   }
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,

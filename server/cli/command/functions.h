@@ -16,6 +16,7 @@ CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
 CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;
 CommandFunction MigrateCommand, RollbackCommand;
 CommandFunction UpgradeCheckCommand, UpgradeHoldCommand, UpgradeFinishCommand;
+CommandFunction ChartKeyringCommand, ChartRestoreCommand, ChartStopCommand;
 CommandFunction ControllersCommand, EnvtestCommand;
 
 }  // namespace pintle::server::cli

@@ -1,34 +1,58 @@
 // `pintle member run`: starts a member that no operator attends, as in a StatefulSet.
+#include <algorithm>
 #include <csignal>
 #include <string>
+#include <thread>
 #include <utility>
 
+#include "absl/time/clock.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
+#include "server/cli/member/stateful_set.h"
 #include "server/serve.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {
 
+// The others were restored without this member: it was down, or its volume was not in use.
+bool HasMissedRestore(const Config& config, const Survey& survey) {
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  if (!survey.HasQuorum() || timelines.size() != 1 ||
+      timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
+    return false;
+  const MemberReport* listed = survey.FindByUrls(config.initial_advertise_peer_urls);
+  if (listed != nullptr && listed->has_started()) return false;
+  const std::optional<replica::Timeline> own = StoredTimeline(config);
+  return !own || (!own->is_pending() && own->id != timelines.front().timeline.id);
+}
+
 // Replaces the member if the cluster has removed it, or knows it with data that is gone. Returns
 // the configuration to start with.
-absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector) {
+absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector,
+                                    bool is_pod) {
   Config& config = installation.config;
   const std::vector<std::string>& urls = config.initial_advertise_peer_urls;
   const auto files = storage::MakePosixFileSystem();
   PINTLE_RETURN_IF_ERROR(takeover::CheckFormat(*files, OwnDataDir(config)));
   const auto identity = IdentityOf(config);
+  // A restore with another number of pods changes the cluster ID.
+  const uint64_t cluster_id = identity ? identity->cluster_id : 0;
   const absl::StatusOr<Survey> survey =
-      TakeSurvey(connector, OtherPeerUrls(config, urls), identity ? identity->cluster_id : 0);
+      TakeSurvey(connector, OtherPeerUrls(config, urls), is_pod ? 0 : cluster_id);
   if (!survey.ok() || config.force_new_cluster) return config;
+  const bool has_missed_restore = is_pod && HasMissedRestore(config, *survey);
+  if (identity && survey->cluster_id != cluster_id && !has_missed_restore) return config;
   const MemberReport* own = survey->FindByUrls(urls);
   const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
   const bool lost = same_id && own->has_started() && !OwnDataOf(config).BelongsTo(*survey, own);
-  const bool removed = identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr;
+  const bool removed = has_missed_restore ||
+                       (identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr);
   if (lost || removed || (!identity && own->member.promotes_itself))
     config.initial_cluster_state = "existing";
   if (!lost && !removed) return config;
@@ -49,7 +73,33 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   return config;
 }
 
+// What needs a quorum. A pod that is gone may have had no chance to remove its member.
+void FinishPodStart(const std::vector<std::string>& flags) {
+  const auto member = FindInstallation({.member_flags = flags, .is_to_be_run = true});
+  const ClientFlags client = ClientFlagsFromVariables();
+  const auto connector = member.ok() ? Connector::ForMember(*member, client) : member.status();
+  if (!connector.ok()) return base::LogWarning("{}", connector.status().ToString());
+  for (absl::Duration pause = absl::Seconds(1); !VariableOrEmpty("PINTLE_ENABLE_AUTH").empty();
+       pause = std::min(2 * pause, absl::Minutes(5))) {
+    const absl::Status set = SetRootPassword(*member, client);
+    if (set.ok()) break;
+    base::LogWarning("cannot give root the password of the Secret: {}", std::string(set.message()));
+    absl::SleepFor(pause);
+  }
+  const absl::Status removed = RemoveSurplusMembers(
+      *member, *connector, member->config.initial_cluster.size(), /*is_stopping=*/false);
+  if (!removed.ok()) base::LogWarning("cannot remove surplus members: {}", removed.ToString());
+}
+
 }  // namespace
+
+ClientFlags ClientFlagsFromVariables() {
+  return {.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
+                  .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
+                  .key_file = VariableOrEmpty("ETCDCTL_KEY")},
+          .user = VariableOrEmpty("ETCDCTL_USER"),
+          .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
+}
 
 absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   const auto& flags = context.arguments;
@@ -57,15 +107,18 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   std::signal(SIGPIPE, SIG_IGN);
   PINTLE_ASSIGN_OR_RETURN(Installation member,
                           FindInstallation({.member_flags = flags, .is_to_be_run = true}));
-  const ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
-                                   .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
-                                   .key_file = VariableOrEmpty("ETCDCTL_KEY")},
-                           .user = VariableOrEmpty("ETCDCTL_USER"),
-                           .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
-  PINTLE_ASSIGN_OR_RETURN(Connector connector, Connector::ForMember(member, client));
-  PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector));
+  const bool is_pod = !VariableOrEmpty("PINTLE_STATEFUL_SET").empty();
+  ServeHooks hooks{.before_start = PrepareRecovery, .is_unattended = true};
+  if (is_pod) {
+    PINTLE_RETURN_IF_ERROR(CheckKeyringIsUnchanged(member));
+    member.config.restore_id = VariableOrEmpty("PINTLE_RESTORE_ID");
+    hooks.on_ready = [flags] { std::thread(FinishPodStart, flags).detach(); };
+  }
+  PINTLE_ASSIGN_OR_RETURN(Connector connector,
+                          Connector::ForMember(member, ClientFlagsFromVariables()));
+  PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector, is_pod));
   connector = {};  // the member must not keep root's key
-  context.exit_status = Serve(config, {.before_start = PrepareRecovery, .is_unattended = true});
+  context.exit_status = Serve(config, hooks);
   return absl::OkStatus();
 }
 

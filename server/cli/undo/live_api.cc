@@ -104,8 +104,9 @@ absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::stri
   request.headers.Add("accept", "application/json");
   request.headers.Add("user-agent", kUndoManager);
   if (!body.is_null()) {
-    request.headers.Add("content-type", request.method == "PATCH" ? "application/merge-patch+json"
-                                                                  : "application/json");
+    const char* patch = Contains(target, "?fieldManager=") ? "application/apply-patch+yaml"
+                                                           : "application/merge-patch+json";
+    request.headers.Add("content-type", request.method == "PATCH" ? patch : "application/json");
     request.body = body.dump();
   }
   const auto response = SendAsUser(request);
@@ -191,6 +192,12 @@ absl::StatusOr<nlohmann::json> LiveApi::Write(const char* method, const ObjectRe
 
 absl::StatusOr<nlohmann::json> LiveApi::Create(const nlohmann::json& object) {
   return Write("POST", ReferenceTo(object), object);
+}
+
+// A new field manager conflicts with whoever has set one of the fields.
+absl::StatusOr<nlohmann::json> LiveApi::CreateByName(const nlohmann::json& object) {
+  const std::string query = absl::StrCat("?fieldManager=pintle-", absl::ToUnixNanos(absl::Now()));
+  return Write("PATCH", ReferenceTo(object), object, query.c_str());
 }
 
 absl::StatusOr<nlohmann::json> LiveApi::Replace(const nlohmann::json& object, bool is_dry_run) {

@@ -56,6 +56,8 @@ class LiveApi {
   }
   // Create and Replace print the server's warnings.
   absl::StatusOr<nlohmann::json> Create(const nlohmann::json& object);
+  // With server-side apply, which RBAC can limit to one name. It overwrites no field.
+  absl::StatusOr<nlohmann::json> CreateByName(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> Replace(const nlohmann::json& object, bool is_dry_run = false);
   // Only the object with that UID, and its dependents after it.
   absl::Status Delete(const nlohmann::json& object);

@@ -9,8 +9,9 @@
 
 namespace pintle::server::replica {
 
-FounderPort::FounderPort(PeerOptions options)
-    : transport_(std::make_unique<AsioPeerTransport>(loop_, std::move(options))) {}
+FounderPort::FounderPort(PeerOptions options, std::string proposal)
+    : proposal_(std::move(proposal)),
+      transport_(std::make_unique<AsioPeerTransport>(loop_, std::move(options))) {}
 
 FounderPort::~FounderPort() {
   transport_->Stop();
@@ -23,6 +24,11 @@ absl::Status FounderPort::Listen() {
   PINTLE_RETURN_IF_ERROR(transport_->Start({}, *this));
   loop_.Start();
   return absl::OkStatus();
+}
+
+std::optional<PeerPage> FounderPort::OnPage(std::string_view path) {
+  if (path != kProposalPath || proposal_.empty()) return std::nullopt;
+  return PeerPage{.headers = "", .body = proposal_};
 }
 
 pintlepb::Standing FounderPort::OwnStanding() { return {}; }

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -17,7 +18,10 @@ namespace pintle::server::replica {
 
 class FounderPort final : private PeerHandler {
  public:
-  explicit FounderPort(PeerOptions options);
+  static constexpr char kProposalPath[] = "/page/restore";
+
+  // `proposal`: what the member is about to restore, for the others to compare. May be empty.
+  explicit FounderPort(PeerOptions options, std::string proposal = "");
   ~FounderPort() override;
   FounderPort(const FounderPort&) = delete;
   FounderPort& operator=(const FounderPort&) = delete;
@@ -29,7 +33,7 @@ class FounderPort final : private PeerHandler {
  private:
   MemberListResponse OnMemberListRequest() override { return {.has_no_data = has_no_data_}; }
   std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) override;
-  std::optional<PeerPage> OnPage(std::string_view /*path*/) override { return std::nullopt; }
+  std::optional<PeerPage> OnPage(std::string_view path) override;
   // It accepts no handshake and dials no peer, so none of these is called.
   void OnMessage(raft::Message /*message*/) override {}
   void OnUnreachable(raft::MemberId /*peer*/) override {}
@@ -39,6 +43,7 @@ class FounderPort final : private PeerHandler {
   void OnRefused(const HelloRefused& /*refused*/) override {}
   pintlepb::Standing OwnStanding() override;
 
+  const std::string proposal_;
   net::EventLoop loop_;
   const std::unique_ptr<PeerTransport> transport_;
   std::atomic<bool> has_no_data_ = false;

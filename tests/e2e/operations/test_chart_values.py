@@ -1,7 +1,9 @@
 """What the Helm chart renders, which values it rejects, and its upgrade from the last release. Exit status 77: no conda."""
 
 import json
+import re
 import unittest
+from pathlib import Path
 
 from tests.lib.cluster import ClusterTest
 from tests.lib.processes import ROOT, main, run
@@ -26,8 +28,37 @@ class ChartValues(unittest.TestCase):
         self.assertIn("replicas: 3", text)
         self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy")
         # As after an upgrade with --reuse-values from a chart that lacked them.
-        self.assertEqual(self.text(replicas=None, archive=None, restore=None, podMonitor=None, networkPolicy=None,
-                                   extraVolumes=None, extraVolumeMounts=None), text)
+        oldest = ("image", "insecure", "kubernetesApi", "bootstrap", "storage", "settings", "resources", "nodeSelector", "tolerations")
+        names = re.findall(r"^(\w+):", Path(ROOT, "deploy/chart/values.yaml").read_text(), re.M)
+        self.assertEqual(self.text(**{name: None for name in names if name not in oldest}), text)
+
+    def test_no_template_depends_on_anything_but_the_values(self):
+        for path in Path(ROOT, "deploy/chart/templates").iterdir():
+            self.assertNotRegex(path.read_text(), r"helm\.sh/hook|\{\{[^}]*\b(lookup|now|rand[A-Z]|gen[A-Z]|uuid|Release\.(Is|Rev))")
+
+    def test_the_job_gets_another_name_if_its_pod_changes(self):
+        def name(**values):
+            return re.search(r"kind: Job\nmetadata:\n  name: (.*)", self.text(**values))[1]
+        self.assertEqual(name(), name(replicas=5))
+        self.assertEqual(len({name(), name(image={"tag": "2"}), name(podLabels={"a": "b"})}), 3)
+        self.assertLessEqual(len(name(fullnameOverride="x" * 52)), 63)
+        for values in ({"insecure": True}, {"keyringSecret": "own"}, {"tls": {"secret": "own"}}):
+            self.assertNotRegex(self.text(**values), 'kind: Job|"secrets"')
+
+    def test_another_name_is_in_every_object_and_selector(self):
+        everything = {"podMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}, "networkPolicy": {"enabled": True},
+                      "backup": {"schedule": "@daily", "claim": "c"}}
+        for tls in ({}, {"issuerRef": {"name": "ca"}}):
+            text = self.text(fullnameOverride="other", tls=tls, **everything)
+            self.assertNotRegex(re.sub("spec: .*alert.*", "", text), r"\bstore\b")
+        self.assertIn(r'namespace=\"default\", pod=~\"other-[0-9]+\"', text)
+        self.assertNotIn("job=~", text)
+        self.assertIn("serviceName: store-events-members", self.text(nameOverride="events"))
+
+    def test_the_user_can_be_any(self):
+        backup = {"schedule": "@daily", "claim": "c"}
+        self.assertNotIn("65532", self.text(platformAssignsUser=True, backup=backup))
+        self.assertEqual(self.text(podSecurityContext={"runAsUser": 1234}, backup=backup).count('"runAsUser":1234'), 3)
 
     def test_the_api_is_off_unless_it_is_asked_for(self):
         """The objects may belong to a kube-apiserver that uses the store."""
@@ -75,7 +106,8 @@ class ChartValues(unittest.TestCase):
         self.assertRegex(self.text(image={"pullPolicy": ""}), "imagePullPolicy: *\n")
 
     def test_unknown_values_are_rejected(self):
-        sections = ("image", "storage", "archive", "restore", "podMonitor", "networkPolicy", "resources")
+        sections = ("image", "storage", "archive", "restore", "podMonitor", "networkPolicy", "resources", "tls", "auth", "backup",
+                    "service", "serviceAccount", "rbac", "prometheusRule")
         for values in ({"misspelt": 5}, *({section: {"misspelt": 5}} for section in sections)):
             done = render(values)
             self.assertNotEqual(done.returncode, 0, values)
@@ -85,6 +117,15 @@ class ChartValues(unittest.TestCase):
         for values, name in (({"replicas": 2}, "replicas"), ({"kubernetesApi": "false"}, "kubernetesApi"),
                              ({"insecure": "false"}, "insecure"), ({"restore": {"from": "s3://b"}}, "restore.at"),
                              ({"restore": {"from": "/archive", "at": "latest"}}, "restore.at"),
+                             ({"restore": {"id": "a", "at": "40m"}, "archive": {"url": "/a"}}, "restore.at"),
+                             ({"restore": {"id": "a"}, "archive": {"url": "/a"}}, "restore.at"),
+                             ({"restore": {"at": 5}, "archive": {"url": "/a"}}, "restore.id"),
+                             ({"restore": {"id": "../a", "from": "/b.db"}}, "id"), ({"restore": {"id": "a"}}, "archive.url"),
+                             ({"restore": {"automatic": True}}, "archive.url"), ({"backup": {"claim": "c"}}, "schedule"),
+                             ({"backup": {"schedule": "@daily"}}, "backup.claim"),
+                             ({"tls": {"secret": "s"}, "insecure": True}, "only one"),
+                             ({"tls": {"secret": "s"}, "kubernetesApi": True}, "keyring"),
+                             ({"podLabels": {"app.kubernetes.io/name": "x"}}, "podLabels"),
                              ({"archive": {"retention": "7d"}}, "retention"),
                              ({"image": {"downgradeFrom": "1.2.0"}}, "downgradeFrom")):
             done = render(values)
@@ -113,7 +154,7 @@ class ChartUpgrade(ClusterTest):
         upgraded = self.stateful_set()
         old, new = (each["template"]["spec"]["containers"][0] for each in (installed, upgraded))
         self.assertRegex(new["image"], ":later$")
-        self.assertEqual(new["env"], old["env"])
+        self.assertEqual([each for each in new["env"] if each["name"] not in ("ETCD_TLS_SAN", "PINTLE_STATEFUL_SET")], old["env"])
         self.assertEqual({**upgraded, "template": None}, {**installed, "template": None})
         self.helm("rollback", "store")
         self.assertEqual(self.stateful_set(), installed)

@@ -27,12 +27,13 @@ ARGUMENTS = {
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
     "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "",
     "upgrade check": "", "upgrade hold": "--cancel", "upgrade finish": ""}
-WITHOUT_MEMBER = {"member run", "token generate", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
+WITHOUT_MEMBER = {"member run", "token generate", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest",
+                  "chart keyring", "chart restore", "chart stop"}
 NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback"}
 CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "upgrade hold", "upgrade finish",
             *(name for name in ARGUMENTS if name.startswith(("member", "migrate", "cluster", "token create", "token revoke")))}
-SERVERS = {"member run", "archive serve", "controllers"}
+SERVERS = {"chart restore", "member run", "archive serve", "controllers"}
 # A command takes all of a group, or none.
 GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],
           ["--cacert=x", "--cert=x", "--key=x", "--insecure-skip-tls-verify"], ["--password=x", "--user=x"])

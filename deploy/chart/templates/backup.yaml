@@ -1,0 +1,58 @@
+{{- $backup := .Values.backup | default dict }}
+{{- if $backup.schedule }}
+{{- $name := include "pintle.name" . }}
+{{- $endpoints := list }}
+{{- range until (include "pintle.replicas" . | int) }}
+{{- $endpoints = append $endpoints (printf "%s://%s-%d.%s:2379" (include "pintle.scheme" $) $name . (include "pintle.domain" $)) }}
+{{- end }}
+{{- $command := list "pintle" "snapshot" "save" ($backup.url | default "/backups/") (printf "--keep=%d" ($backup.keep | default 24 | int)) (printf "--endpoints=%s" (join "," $endpoints)) }}
+{{- if include "pintle.keyringSecret" . }}
+{{- $command = append $command (printf "--keyring=/etc/pintle/%s-0.keyring" $name) }}
+{{- else if include "pintle.tlsSecret" . }}
+{{- $command = concat $command (list "--cacert=/etc/pintle/ca.crt" "--cert=/etc/pintle/tls.crt" "--key=/etc/pintle/tls.key") }}
+{{- end }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ trunc 45 $name | trimSuffix "-" }}-backup
+  labels: {{- include "pintle.labels" . | nindent 4 }}
+spec:
+  schedule: {{ quote $backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      activeDeadlineSeconds: 3600  # one that hangs would hold up all later ones
+      template:
+        metadata: {{- include "pintle.podMetadata" (list . (include "pintle.taskLabels" (list . "backup"))) | nindent 10 }}
+        spec:
+          {{- include "pintle.podSpec" . | nindent 10 }}
+          serviceAccountName: {{ include "pintle.serviceAccount" . }}
+          automountServiceAccountToken: false
+          restartPolicy: Never
+          containers:
+          - name: backup
+            command: {{ toJson $command }}
+            {{- include "pintle.container" . | nindent 12 }}
+            {{- include "pintle.taskResources" . | nindent 12 }}
+            {{- with and $backup.url ($backup.credentialsSecret | default (.Values.archive | default dict).credentialsSecret) }}
+            envFrom:
+            - secretRef: {name: {{ quote . }}}
+            {{- end }}
+            env:
+            - {name: TMPDIR, value: /tmp}
+            {{- include "pintle.clientEnv" . | indent 12 }}
+            volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            {{- if not .Values.insecure }}
+            - {name: keyrings, mountPath: /etc/pintle, readOnly: true}
+            {{- end }}
+            {{- if $backup.claim }}
+            - {name: backups, mountPath: /backups}
+            {{- end }}
+          volumes:
+          - {name: tmp, emptyDir: {}}
+          {{- include "pintle.tlsVolume" . | indent 10 }}
+          {{- with $backup.claim }}
+          - {name: backups, persistentVolumeClaim: {claimName: {{ quote . }}}}
+          {{- end }}
+{{- end }}

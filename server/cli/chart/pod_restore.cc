@@ -1,0 +1,244 @@
+#include "server/cli/chart/pod_restore.h"
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/advice.h"
+#include "base/monotonic_clock.h"
+#include "base/status_macros.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/format/listing.h"
+#include "server/archive/writer/archiver.h"
+#include "server/cli/backup/new_member.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/member/stateful_set.h"
+#include "server/startup/api_options.h"
+#include "server/startup/founding.h"
+#include "server/startup/listeners.h"
+#include "server/startup/tls_policies.h"
+
+namespace pintle::server::cli {
+namespace {
+
+// The kubelet's probes, while no member serves them.
+class PodProbes final : public net::HttpHandler {
+ public:
+  void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override {
+    const bool passes = request.path == "/livez" || (request.path == "/readyz" && is_ready);
+    exchange->Respond(passes ? 200 : 503, {}, "waiting to restore\n");
+  }
+
+  std::atomic<bool> is_ready = false;
+};
+
+std::string RestoreIdOf(const MemberReport& report) {
+  if (report.details() == nullptr) return "";
+  const auto found = report.details()->settings.find("restore-id");
+  return found == report.details()->settings.end() ? "" : found->second;
+}
+
+class PodRestore {
+ public:
+  PodRestore(const Installation& installation, const Connector& connector,
+             const PastOptions& requested, bool is_automatic, PodProbes& probes)
+      : installation_(installation),
+        config_(installation.config),
+        connector_(connector),
+        requested_(requested),
+        is_automatic_(is_automatic),
+        probes_(probes) {}
+
+  // OK: the member may start. UNAVAILABLE: it waits for others.
+  absl::Status Try() {
+    const auto files = storage::MakePosixFileSystem();
+    const bool is_asked =
+        !config_.restore_id.empty() && !files->Exists(VolumeNotePath(config_, note()));
+    Config founder = config_;
+    founder.initial_cluster_state = "new";  // it may have begun to join the lost cluster
+    const bool is_empty =
+        WouldFoundCluster(founder) ||
+        (!IdentityOf(config_) && files->Exists(config_.data_dir + storage::kRestoringPath));
+    if (!is_asked && (!is_automatic_ || !is_empty || IsEmptyStartRequested(config_)))
+      return absl::OkStatus();
+    const auto others = OtherPeerUrls(config_, config_.initial_advertise_peer_urls);
+    survey_ = TakeSurvey(connector_, others, 0).value_or(Survey());
+    return is_asked ? TryRequested() : TryAutomatic();
+  }
+
+ private:
+  std::string note() const { return "restore-" + config_.restore_id; }
+  static bool Serves(const MemberReport& each) { return each.responds && !each.awaits_restore(); }
+
+  absl::Status TryRequested() {
+    PINTLE_ASSIGN_OR_RETURN(const bool has_run, HasRequestRun());
+    if (has_run) {
+      Say(absl::StrCat("The restore ", config_.restore_id, " has run already."));
+      PINTLE_RETURN_IF_ERROR(WriteVolumeNote(config_, note(), ""));
+      return Try();
+    }
+    // The first export shows that the request can be met, before another member is stopped for it.
+    // It is repeated, since the archive's newest state changes until they all have stopped.
+    const bool others_serve = std::ranges::any_of(survey_.members, Serves);
+    PINTLE_RETURN_IF_ERROR(Export(requested_, others_serve ? "trial" : "final"));
+    // A StatefulSet replaces the next pod only once this one is ready. It ends with the first.
+    probes_.is_ready = !has_first_restarted_ && config_.name != config_.initial_cluster[0].name;
+    if (others_serve) return absl::UnavailableError("waiting for the other members to stop");
+    PINTLE_RETURN_IF_ERROR(RestoreIfAllAgree());
+    return WriteVolumeNote(config_, note(), "");
+  }
+
+  // A member starts with the ID in its settings only after the restore, and archives a hash of it.
+  absl::StatusOr<bool> HasRequestRun() {
+    for (const MemberReport& report : survey_.members) {
+      if (Serves(report) && RestoreIdOf(report) == config_.restore_id) return true;
+    }
+    if (!config_.archive.is_enabled()) return false;
+    PINTLE_ASSIGN_OR_RETURN(const auto ends, EndsOfSeries());
+    for (const std::string& path : ends) {
+      const absl::StatusOr<archive::Contents> file = archive_->Read(path);
+      PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(file.status()));
+      if (file.ok() && std::ranges::count(file->origin.settings_ids, RestoreIdHashOf(config_)) > 0)
+        return true;
+    }
+    return false;
+  }
+
+  absl::Status TryAutomatic() {
+    if (std::ranges::any_of(survey_.members, Serves)) return absl::OkStatus();
+    PINTLE_ASSIGN_OR_RETURN(auto ends, EndsOfSeries());
+    if (ends.empty()) return absl::OkStatus();  // the founding lists it again
+    if (ends != ends_) {
+      ends_ = std::move(ends);
+      changed_at_ = base::MonotonicNow();
+      DropExport();
+    }
+    // Even an idle cluster adds a file within that time.
+    const absl::Duration quiet = archive::ArchiverOptions().max_step();
+    if (base::MonotonicNow() - changed_at_ < quiet) {
+      return absl::UnavailableError(absl::StrCat(
+          "waiting until nobody has written the archive for ", absl::FormatDuration(quiet)));
+    }
+    PINTLE_RETURN_IF_ERROR(Export({.context = requested_.context}, "latest"));
+    return RestoreIfAllAgree();
+  }
+
+  // The path of each series' newest segment. A series begins with one.
+  absl::StatusOr<std::vector<std::string>> EndsOfSeries() {
+    if (!archive_) {
+      PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(config_.archive.key_file));
+      PINTLE_ASSIGN_OR_RETURN(
+          auto bucket, archive::OpenBucket({.url = config_.archive.url,
+                                            .credentials_file = config_.archive.credentials_file,
+                                            .environment = installation_.launch.environment}));
+      archive_.emplace(std::move(bucket), std::move(keys));
+    }
+    PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> ends, archive::ListSeries(archive_->bucket()));
+    for (std::string& series : ends) {
+      PINTLE_ASSIGN_OR_RETURN(const auto newest,
+                              archive::FindNewestSegment(archive_->bucket(), series));
+      series = archive::PathOf(series, newest.value_or(archive::FileName()));
+    }
+    return ends;
+  }
+
+  void DropExport() {
+    purpose_.clear();
+    port_.reset();
+    scratch_.reset();
+  }
+
+  // Once for each purpose.
+  absl::Status Export(const PastOptions& options, const std::string& purpose) {
+    if (purpose == purpose_) return absl::OkStatus();
+    DropExport();
+    const std::string& from = options.source.from;
+    request_ = {
+        .file = from, .name = from, .raises_revision = true, .progress = TerminalProgress()};
+    if (from.empty() || IsArchive(from)) {
+      PINTLE_ASSIGN_OR_RETURN(scratch_, ExportForRestore(options, purpose != "latest", request_));
+    } else if (!options.at.empty() || !options.source.series.empty()) {
+      return absl::InvalidArgumentError("--at and --series need an archive, not a backup file");
+    }
+    PINTLE_RETURN_IF_ERROR(OpenBackup(*storage::MakePosixFileSystem(), request_).status());
+    purpose_ = purpose;
+    return absl::OkStatus();
+  }
+
+  absl::Status RestoreIfAllAgree() {
+    const std::string proposal = absl::StrCat(request_.name, " ", config_.restore_id);
+    if (port_ == nullptr) {
+      PINTLE_RETURN_IF_ERROR(KeepCertificates(config_));
+      PINTLE_ASSIGN_OR_RETURN(const TlsPolicies tls, MakeTlsPolicies(config_));
+      auto port = std::make_unique<replica::FounderPort>(
+          replica::PeerOptions{.listen = PeerListenersOf(config_), .tls = tls.peers}, proposal);
+      PINTLE_RETURN_IF_ERROR(port->Listen());
+      port_ = std::move(port);
+    }
+    for (const InitialMember& other : config_.initial_cluster) {
+      const MemberReport* report = survey_.FindByUrls(other.peer_urls);
+      const bool has_restored = report != nullptr && report->awaits_restore() &&
+                                RestoreIdOf(*report) == config_.restore_id;
+      has_first_restarted_ |= &other != config_.initial_cluster.data();
+      if (other.name == config_.name || has_restored) continue;
+      Client client(net::EndpointOf(replica::PeerAddressesOf(other.peer_urls).front(),
+                                    connector_.peer_tls()));
+      const auto page = client.Send({.target = replica::FounderPort::kProposalPath});
+      if (!page.ok() || page->status != 200)
+        return absl::UnavailableError(absl::StrCat("waiting for ", other.name, " to agree"));
+      if (page->body == proposal) continue;
+      DropExport();
+      return absl::AbortedError(
+          absl::StrCat(other.name, " would restore ", page->body, ", but this member ", proposal));
+    }
+    probes_.is_ready = false;
+    PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanRestore(installation_, connector_, request_));
+    plan.notes.clear();  // they are for an operator
+    return Execute(plan, {.confirmed = true, .accepts_loss = requested_.context.run.accepts_loss});
+  }
+
+  const Installation& installation_;
+  const Config& config_;
+  const Connector& connector_;
+  const PastOptions& requested_;
+  const bool is_automatic_;
+  PodProbes& probes_;
+  bool has_first_restarted_ = false;
+  Survey survey_;
+  std::optional<archive::ArchiveFiles> archive_;
+  std::vector<std::string> ends_;
+  absl::Time changed_at_;
+  std::string purpose_;  // of the export; empty: there is none
+  RestoreRequest request_;
+  std::unique_ptr<Scratch> scratch_;
+  std::unique_ptr<replica::FounderPort> port_;
+};
+
+}  // namespace
+
+absl::Status RestorePod(const Installation& installation, const Connector& connector,
+                        const PastOptions& requested, bool is_automatic) {
+  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(installation.config));
+  PodProbes probes;
+  net::IoThreads thread(1);
+  net::Server server(thread, {}, nullptr, probes);
+  PINTLE_RETURN_IF_ERROR(ListenOn(server, installation.config.listen_metrics_urls, nullptr));
+  PodRestore restore(installation, connector, requested, is_automatic, probes);
+  for (absl::Status said; !Interrupted();) {
+    absl::Status status = restore.Try();
+    if (status.ok()) return status;
+    if (std::exchange(said, status) != status)
+      Say(absl::StrCat("Not restored yet: ", status.message(), ". ", base::AdviceOf(status)));
+    absl::SleepFor(absl::Seconds(absl::IsUnavailable(status) ? 1 : 5));
+  }
+  return absl::CancelledError("interrupted");
+}
+
+}  // namespace pintle::server::cli
