@@ -14,7 +14,8 @@ from tests.lib import machines
 from tests.lib.deadline import wait_for
 from tests.lib.processes import BINARY, ROOT, main, pintle, run
 
-AT_ONCE = "--timeout=0s"  # asks the other machines once
+NO_PATIENCE = 0  # the command asks the other machines once
+AT_ONCE = f"--timeout={NO_PATIENCE}s"
 STORE = ("--role=store", "--archive=none")
 
 

@@ -18,7 +18,7 @@ from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, ru
 
 # The commands that find a member, with the arguments that they need.
 ARGUMENTS = {
-    "status": "", "top": "", "cluster create": "--address=127.0.0.1", "cluster join": "--address=127.0.0.1 127.0.0.2 --timeout=0s",
+    "status": "", "top": "", "cluster create": "--address=127.0.0.1", "cluster join": "--address=127.0.0.1 127.0.0.2",
     "token create": "", "token list": "", "token revoke": "--all",
     "member add": "", "member replace": "m9", "member remove": "m9", "member recover": "",
     "member resume": "", "member start-empty": "",
