@@ -16,7 +16,9 @@ namespace {
 // The files are read now, since the operator may have changed them for the next start.
 absl::StatusOr<keyring::JoinOffer> OfferOf(Config config) {
   constexpr size_t kMaxOfferedBytes = size_t{1} << 20;
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
+  PINTLE_ASSIGN_OR_RETURN(keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
+  // With a list of one, a machine that has lost its disk would found a cluster as that member.
+  if (keys.members.size() == 1) keys.members.clear();
   keyring::JoinOffer offer{.keyring = keyring::ToText(keys)};
   if (config.file.empty()) return offer;
   PINTLE_ASSIGN_OR_RETURN(offer.settings, base::ReadTextFile(config.file, kMaxOfferedBytes));
@@ -25,6 +27,9 @@ absl::StatusOr<keyring::JoinOffer> OfferOf(Config config) {
     return std::filesystem::absolute(path, ignored).lexically_normal().parent_path();
   };
   offer.directory = directory_of(config.file);
+  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls})
+    *tls = {.trusted_ca_file = tls->trusted_ca_file,
+            .crl_file = tls->crl_file};  // the pairs are this machine's
   std::vector<std::string*> paths = FileSettingsOf(config);
   paths.insert(paths.end(), {&config.archive.key_file, &config.archive.credentials_file});
   size_t room = kMaxOfferedBytes - std::min(offer.settings.size(), kMaxOfferedBytes);

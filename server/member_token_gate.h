@@ -1,5 +1,5 @@
 // MemberTokenGate: gives a machine with a valid join token the cluster's keyring, this member's
-// configuration file, and the files beside it that the settings name.
+// configuration file, and the files beside it that the settings name, except its own certificates.
 #pragma once
 
 #include <atomic>

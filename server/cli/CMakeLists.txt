@@ -56,6 +56,7 @@ pintle_sources(pintle_server
     member/join.cc
     member/joiner.cc
     member/member_command.cc
+    member/move.cc
     member/own_writes.cc
     member/recover.cc
     member/remove.cc

@@ -61,6 +61,8 @@ constexpr Command kCommands[] = {
      "Make this machine a member in place of a lost one", "\nm4=10.0.0.4\nm3 m4=10.0.0.4"},
     {"member remove", MemberRemoveCommand, kMembership | kByKeyring | kLogsIn | kMayLoseData,
      "Remove a member from the cluster", "m3"},
+    {"member move", MemberMoveCommand, kMembership | kMayBeStopped,
+     "Give this machine's member another address or name", "10.0.1.1"},
     {"member recover", MemberRecoverCommand, kMembership | kMayBeStopped | kMayLoseData,
      "After quorum loss, continue with this machine's member alone", "--dry-run"},
     {"member resume", MemberResumeCommand, kMembership | kMayBeStopped,

@@ -1,5 +1,7 @@
 #include "server/config/keyring_config.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -65,6 +67,8 @@ void UsePeerPair(Config& config, const std::string& stem) {
 
 std::string PeerUrlOf(const std::string& host) { return UrlOf(host, kPeerPort); }
 
+std::string GrownMarkerPath(const Config& config) { return config.keyring + ".grown"; }
+
 void SetIdentity(Config& config, const std::string& name, const std::vector<std::string>& hosts) {
   config.own_hosts = hosts;
   if (config.implied.name) config.name = name;
@@ -116,7 +120,8 @@ void ApplyKeyring(Config& config, const keyring::Keyring& keyring) {
   config.implied.peers = config.initial_cluster.empty() &&
                          config.initial_advertise_peer_urls.empty() &&
                          (config.listen_peer_urls.empty() || KeepsMemberList(config, keyring));
-  if (config.implied.peers) {
+  if (config.implied.peers &&
+      (keyring.members.size() > 1 || access(GrownMarkerPath(config).c_str(), F_OK) != 0)) {
     for (const auto& [name, hosts] : keyring.members)
       config.initial_cluster.push_back({name, {PeerUrlOf(hosts.front())}});
   }

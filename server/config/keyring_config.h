@@ -12,6 +12,9 @@ namespace pintle::server {
 
 // Before defaults are filled in.
 void ApplyKeyring(Config& config, const keyring::Keyring& keyring);
+// A keyring that lists one member lets it found a cluster without asking anybody. This file beside
+// it says that the cluster has grown, so that an empty data directory is a lost disk.
+std::string GrownMarkerPath(const Config& config);
 // Gives the member this name and these hosts, of which it advertises the first, as far as the
 // settings have left that to the keyring.
 void SetIdentity(Config& config, const std::string& name, const std::vector<std::string>& hosts);

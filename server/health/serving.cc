@@ -47,8 +47,8 @@ Finding NoQuorum(const Survey& survey) {
       Finding::Remedy::kRecovery,
       absl::StrCat(
           "Start the members that are down, and check that they are not just cut off from here. ",
-          moved > 0 ? "If they have moved too, put their addresses into this machine's keyring or "
-                      "initial-cluster. "
+          moved > 0 ? "If they have moved too, run `pintle member move` on them, or put their "
+                      "addresses into this machine's initial-cluster. "
                     : "",
           "If they are lost for good, run `pintle member recover` on ", survivor->label(), "."));
 }

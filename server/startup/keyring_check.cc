@@ -142,6 +142,12 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const bool related = same_token ||
                        ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||
                        (same_urls && (same_ca || found.has_etcd_files()));
+  if (!related && keys.is_shared()) {
+    return base::WithAdvice(
+        absl::FailedPreconditionError(UnrelatedData(config, keys, *lone).message()),
+        "move the keyring away, and run `pintle cluster create` or `pintle cluster join`, which "
+        "save that data first");
+  }
   if (!related) return UnrelatedData(config, keys, *lone);
   if (keys.is_shared()) return absl::OkStatus();
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",

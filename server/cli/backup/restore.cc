@@ -72,12 +72,22 @@ absl::StatusOr<Config> RestoredConfig(const Installation& installation,
   if (!lacks_list && !request.alone) {
     if (!request.address.empty()) return absl::InvalidArgumentError("--address needs --alone");
     if (config.is_listed) return config;
-    return Obstacle(absl::StrCat("the keyring lists other members than ", config.name,
-                                 ", and they would be restored without it"),
-                    "Restore one member with --alone, and run `pintle member add` on the others.");
+    return Obstacle(
+        absl::StrCat("the keyring does not list the members that ", config.name, " has had"),
+        "Restore one member with --alone, and run `pintle member add` on the others.");
   }
   PINTLE_ASSIGN_OR_RETURN(const std::optional<JoinRecord> earlier, ReadJoinRecord(config));
   record = earlier.value_or(JoinRecord());
+  // Members that are each restored alone are separate clusters, so by default only one may be.
+  std::vector<std::string> members = NotedPeerUrls(config);
+  if (members.empty()) members = record->peer_urls;
+  const auto first = std::ranges::min_element(members);
+  if (!request.alone && first != members.end() && *first < config.initial_advertise_peer_urls[0]) {
+    return Obstacle("only one member is restored, and the others join it",
+                    absl::StrCat("Restore the member at ", *first,
+                                 ", and run `pintle member add` "
+                                 "here. To restore this one instead, add --alone."));
+  }
   record->peer_urls.clear();
   if (!request.address.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(request.address));

@@ -17,17 +17,14 @@
 namespace pintle::server::cli {
 namespace {
 
-absl::Status BecomeMachine(const std::string& text, SetupRequest& request) {
-  PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(text));
-  if (text.find('=') != std::string::npos) request.name = own.first;
-  request.hosts = own.second;
-  return absl::OkStatus();
-}
-
 // All machines may get the same list, so only the first in it creates the cluster.
 absl::Status SortMachines(const std::vector<std::string>& machines, const std::string& address,
                           SetupRequest& request) {
-  if (!address.empty()) PINTLE_RETURN_IF_ERROR(BecomeMachine(address, request));
+  if (!address.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(address));
+    if (address.find('=') != std::string::npos) request.name = own.first;
+    request.hosts = own.second;
+  }
   for (const std::string& text : machines) {
     PINTLE_ASSIGN_OR_RETURN(const auto machine, keyring::ParseMember(text));
     const std::string& host = machine.second.front();
@@ -38,8 +35,8 @@ absl::Status SortMachines(const std::vector<std::string>& machines, const std::s
     if (address.empty() && !request.hosts.empty())
       return absl::InvalidArgumentError(
           "this machine has several of the addresses: choose one with --address");
-    if (address.empty() || request.name.empty())
-      PINTLE_RETURN_IF_ERROR(BecomeMachine(text, request));
+    if (address.empty()) request.hosts = machine.second;
+    if (request.name.empty() && text.find('=') != std::string::npos) request.name = machine.first;
     request.may_create &= request.others.empty();
   }
   if (request.may_create || !request.others.empty()) return absl::OkStatus();

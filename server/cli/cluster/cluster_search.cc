@@ -1,5 +1,6 @@
 #include "server/cli/cluster/cluster_search.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
@@ -14,6 +15,8 @@
 #include "net/io/listen.h"
 #include "net/tls/memory_file.h"
 #include "server/cli/client/survey.h"
+#include "server/cli/cluster/machine_files.h"
+#include "server/cli/host/data_files.h"
 #include "server/config/keyring_config.h"
 #include "server/logging/logging.h"
 #include "server/replica/peers/founder_port.h"
@@ -98,6 +101,11 @@ absl::StatusOr<FoundCluster> SearchCluster(const Installation& machine, const Se
                                            bool is_member) {
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
                           machine.keyring ? Connector::ForMember(machine, {}) : Connector());
+  const std::vector<std::string> noted = NotedPeerUrls(machine.config);
+  const bool is_own_cluster =
+      is_member && (request.may_create ||
+                    std::ranges::find_first_of(noted, PeerUrlsOf(request.others)) != noted.end());
+  const bool has_data = is_member || HasDataOfCluster(machine.config);
   std::optional<WaitingPort> port;
   WaitingReason waiting;
   std::set<std::string> may_be_starting;
@@ -118,14 +126,14 @@ absl::StatusOr<FoundCluster> SearchCluster(const Installation& machine, const Se
       is_rejected |= rejects;
       may_change |= rejects && may_be_starting.contains(host);
     }
-    if (is_member || (request.may_create && without_data.size() == request.others.size()))
+    if (is_own_cluster || (request.may_create && without_data.size() == request.others.size()))
       return FoundCluster();
     const std::string text = absl::StrJoin(reasons, "; ", absl::PairFormatter(": "));
     const absl::Time now = base::MonotonicNow();
     if (now > request.deadline || (is_rejected && !may_change && now - began > kTokenStoredWithin))
       return GiveUp(text, is_rejected);
     waiting.Show(text);
-    if (port || request.may_create || request.token.empty()) continue;
+    if (port || has_data || request.may_create || request.token.empty()) continue;
     PINTLE_ASSIGN_OR_RETURN(const net::PreSharedKey key, keyring::ParseJoinToken(request.token));
     if (const absl::Status listens = port.emplace().Listen(request, key); !listens.ok())
       PrintWarning(absl::StrCat("cannot tell the others that this machine has no data: ",

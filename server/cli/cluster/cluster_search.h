@@ -17,9 +17,9 @@ struct FoundCluster {
   std::optional<keyring::JoinOffer> offer{};  // nullopt: this machine's keyring has reached it
 };
 
-// Waits until a member responds. It finds none only if `is_member`, which asks once, or if the
-// request may create a cluster and every other machine says in one round that it has no data.
-// A machine that may not create one says that meanwhile, on its peer port.
+// Waits until a member responds. It finds none only if this machine `is_member` of their cluster,
+// or if the request may create a cluster and every other machine says in one round that it has no
+// data. A machine without data that may not create one says that meanwhile, on its peer port.
 absl::StatusOr<FoundCluster> SearchCluster(const Installation& machine, const SetupRequest& request,
                                            bool is_member);
 

@@ -43,12 +43,24 @@ struct MachineFiles {
   std::string settings;
   std::string keyring;
   std::map<std::string, std::string> others{};  // by path
+  bool keeps_data = false;                      // the machine's data is that cluster's
 };
 
 bool IsPresent(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
 std::string SettingsDirectoryOf(const Installation& machine) {
   return std::filesystem::absolute(machine.config_file).lexically_normal().parent_path();
+}
+
+std::string LastCaBundleOf(const Config& config) {
+  return base::ReadOrEmpty(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt");
+}
+
+std::vector<std::string> NamedFilesOf(Config config) {
+  std::vector<std::string> paths = {config.archive.key_file, config.archive.credentials_file};
+  for (const std::string* path : FileSettingsOf(config)) paths.push_back(*path);
+  std::erase(paths, "");
+  return paths;
 }
 
 std::string YamlQuoted(const std::string& value) {
@@ -92,7 +104,8 @@ absl::Status PlanFiles(const Installation& machine, const MachineFiles& files,
   PINTLE_RETURN_IF_ERROR(CheckWritable(SettingsDirectoryOf(machine)));
   const auto lock = std::make_shared<DirectoryLock>();
   PINTLE_RETURN_IF_ERROR(lock->Take(SettingsDirectoryOf(machine)));
-  if (!machine.keyring) {
+  if (!machine.keyring && !files.keeps_data) {
+    plan.is_dangerous = IdentityOf(machine.config).has_value();
     static const auto& no_tls = *new Connector;
     PINTLE_RETURN_IF_ERROR(
         PlanStopAndSave(machine, no_tls, {.name = "the cluster"}, true, plan).status());
@@ -144,6 +157,8 @@ absl::StatusOr<std::string> SettingsOfNewCluster(const Installation& machine,
   PINTLE_RETURN_IF_ERROR(AskFor(
       "--archive, with an s3:// URL, a directory, or none",
       "Where does the archive go? [s3://BUCKET/PREFIX, a directory, or none] ", given.archive));
+  if (!given.archive_credentials_file.empty() && !given.archive.starts_with("s3://"))
+    return absl::InvalidArgumentError("--archive-credentials-file needs an s3:// archive");
   const std::string directory = SettingsDirectoryOf(machine);
   const auto set = [&text](const char* key, const std::string& value) {
     text = WithConfigKey(text, key, YamlQuoted(value));
@@ -164,7 +179,12 @@ absl::StatusOr<std::string> SettingsOfNewCluster(const Installation& machine,
 // An empty machine is no evidence that the cluster is new.
 absl::Status CheckArchiveIsEmpty(const Installation& machine, const ArchiveConfig& archive,
                                  Plan& plan) {
-  if (archive.url == kPackagedArchive && !IsPresent(archive.url)) return absl::OkStatus();
+  if (const auto directory = archive::DirectoryOf(archive.url);
+      directory && !(directory->starts_with('/') && IsPresent(*directory))) {
+    if (*directory == kPackagedArchive) return absl::OkStatus();
+    return Obstacle(*directory + " is not the absolute path of a directory that exists",
+                    "Create or mount it on every machine.");
+  }
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<archive::Bucket> bucket,
                           archive::OpenBucket({.url = archive.url,
                                                .credentials_file = archive.credentials_file,
@@ -180,21 +200,30 @@ absl::Status CheckArchiveIsEmpty(const Installation& machine, const ArchiveConfi
 
 }  // namespace
 
-absl::Status CheckSettingsAgree(const Installation& machine, const ClusterSettings& settings) {
-  const Config& config = machine.config;
+absl::Status CheckSettingsAgree(const Config& config, const ClusterSettings& settings) {
   if (config.keyring.empty()) return absl::OkStatus();
   const char* flag = nullptr;
   if (!settings.role.empty() && (settings.role == "store") == config.api_enabled) flag = "--role";
-  if (!settings.archive.empty() &&
-      archive::DirectoryOf(settings.archive).value_or(settings.archive) != config.archive.url)
+  const auto location = [](const std::string& url) {
+    return archive::DirectoryOf(url).value_or(url);
+  };
+  if (!settings.archive.empty() && location(settings.archive) != location(config.archive.url))
     flag = "--archive";
   if (!settings.tls_san.empty() && settings.tls_san != config.tls_san) flag = "--tls-san";
-  if (!settings.archive_credentials_file.empty() && config.archive.credentials_file.empty())
+  const std::string& given = settings.archive_credentials_file;
+  const std::string& own = config.archive.credentials_file;
+  if (!given.empty() &&
+      (own.empty() || (IsPresent(own) && base::ReadOrEmpty(own) != base::ReadOrEmpty(given))))
     flag = "--archive-credentials-file";
   if (flag == nullptr) return absl::OkStatus();
   return Obstacle(
-      absl::StrCat(machine.config_file, " is already a cluster's, and differs from ", flag),
-      "Leave the flag out, or change the file on every member and restart them in turn.");
+      absl::StrCat("the cluster's configuration differs from ", flag),
+      "Leave the flag out, or change the files on every member and restart them in turn.");
+}
+
+bool HasDataOfCluster(const Config& config) {
+  return IdentityOf(config) &&
+         (NotedPeerUrls(config).size() > 1 || !LastCaBundleOf(config).empty());
 }
 
 absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
@@ -212,7 +241,12 @@ absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
                     "Start them, or move it away.");
   files.keyring = keyring::ToText(keys);
   Plan plan;
-  if (has_keyring && request.others.empty() && !(earlier && earlier->is_unfinished)) {
+  if (HasDataOfCluster(machine.config)) {
+    plan.losses.push_back(
+        {machine.config.data_dir + " holds a cluster's data, and the new one would not have it",
+         absl::StrCat("Put your copy of that cluster's files into ", SettingsDirectoryOf(machine),
+                      ", and start the member.")});
+  } else if (has_keyring && !(earlier && earlier->is_unfinished)) {
     plan.losses.push_back({"this machine has a cluster's keyring, but none of its data",
                            "Run `pintle cluster join ADDRESS` with a running member's address or, "
                            "if all are lost, `pintle snapshot restore`."});
@@ -236,7 +270,7 @@ absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
   return plan;
 }
 
-absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine,
+absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRequest& request,
                                       const keyring::JoinOffer& offer) {
   const std::string directory = SettingsDirectoryOf(machine);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, OwnSettingLines(machine));
@@ -246,14 +280,17 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine,
         absl::StrReplaceAll(offer.settings, {{offer.directory + "/", directory + "/"}});
     files.settings = WithConfigKey(files.settings, "keyring", YamlQuoted(directory + "/keyring"));
     files.settings = WithConfigKey(files.settings, "data-dir", YamlQuoted(machine.config.data_dir));
+    const std::string& name = machine.config.name;
+    files.settings =
+        WithConfigKey(files.settings, "name", name == Config().name ? "" : YamlQuoted(name));
     if (!machine.config.wal_dir.empty())
       files.settings = WithConfigKey(files.settings, "wal-dir", YamlQuoted(machine.config.wal_dir));
     const std::set<std::string> offered = absl::StrSplit(files.settings, '\n');
     const auto would_be_lost = [&](const std::string& line) {
       const std::string text(absl::StripLeadingAsciiWhitespace(line));
       return !text.empty() && text[0] != '#' && !offered.contains(line) &&
-             !line.starts_with("data-dir:") && !line.starts_with("wal-dir:") &&
-             !line.starts_with("api-audit-log-maxbackup:");
+             !line.starts_with("name:") && !line.starts_with("data-dir:") &&
+             !line.starts_with("wal-dir:") && !line.starts_with("api-audit-log-maxbackup:");
     };
     const auto lost = std::ranges::find_if(lines, would_be_lost);
     if (lost != lines.end() || offer.settings.empty()) {
@@ -273,24 +310,27 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine,
     return Obstacle(config.keyring + " is not this cluster's",
                     "Move it away, and keep it if another cluster needs it.");
   }
-  for (const auto& [name, encoded] : offer.files) {
-    if (name.find('/') != std::string::npos ||
-        !absl::Base64Unescape(encoded, &files.others[absl::StrCat(directory, "/", name)]))
+  PINTLE_RETURN_IF_ERROR(CheckSettingsAgree(config, request.settings));
+  for (const std::string& path : NamedFilesOf(config)) {
+    const auto offered = offer.files.find(std::filesystem::path(path).filename());
+    if (offered != offer.files.end() && path == absl::StrCat(directory, "/", offered->first) &&
+        !absl::Base64Unescape(offered->second, &files.others[path]))
       return absl::DataLossError("the member has sent an invalid file");
   }
+  files.keeps_data = std::ranges::any_of(keys.trusted(), [&](const keyring::Secrets* secrets) {
+    return LastCaBundleOf(machine.config).find(secrets->etcd_authority.certificate) !=
+           std::string::npos;
+  });
   Plan plan;
   PINTLE_RETURN_IF_ERROR(PlanFiles(machine, files, std::nullopt, plan));
   return plan;
 }
 
 absl::Status CheckFilesExist(const Installation& machine) {
-  Config config = machine.config;
-  std::vector<std::string*> paths = FileSettingsOf(config);
-  paths.insert(paths.end(), {&config.archive.key_file, &config.archive.credentials_file});
-  for (const std::string* path : paths) {
-    if (path->empty() || keyring::IsMemberCertificate(*path) || IsPresent(*path)) continue;
-    return Obstacle(absl::StrCat("the settings name ", *path, ", which this machine lacks"),
-                    "Copy it from a member, and run this command again.");
+  for (const std::string& path : NamedFilesOf(machine.config)) {
+    if (keyring::IsMemberCertificate(path) || IsPresent(path)) continue;
+    return Obstacle(absl::StrCat("the settings name ", path, ", which this machine lacks"),
+                    "Put it there, and run this command again.");
   }
   return absl::OkStatus();
 }

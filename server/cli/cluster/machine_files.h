@@ -12,12 +12,17 @@
 namespace pintle::server::cli {
 
 // Such a configuration file must say the same as the flags.
-absl::Status CheckSettingsAgree(const Installation& machine, const ClusterSettings& settings);
+absl::Status CheckSettingsAgree(const Config& config, const ClusterSettings& settings);
+
+// As opposed to that of the package's single member. A reimaged machine may have kept its data
+// disk.
+bool HasDataOfCluster(const Config& config);
 
 // On a terminal, it asks for the settings that are missing.
 absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
                                            const SetupRequest& request);
-absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const keyring::JoinOffer& offer);
+absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRequest& request,
+                                      const keyring::JoinOffer& offer);
 
 // Those that the settings name. A member that cannot start must not be added.
 absl::Status CheckFilesExist(const Installation& machine);

@@ -60,6 +60,16 @@ absl::Status CompleteIdentity(const Installation& machine, SetupRequest& request
       config.name != Config().name &&
       (!config.implied.name || (is_known && config.own_hosts[0] == request.hosts[0]));
   if (request.name.empty() && keeps_name) request.name = config.name;
+  const auto is_own = [&](const std::string& host) {
+    return std::ranges::count(config.own_hosts, host) > 0;
+  };
+  const bool differs = !std::ranges::all_of(request.hosts, is_own) ||
+                       (!request.name.empty() && request.name != config.name);
+  if (record && !record->hosts.empty() && machine.keyring && IdentityOf(config) && differs) {
+    return Obstacle(absl::StrCat("this machine is already the member ", config.name, " at ",
+                                 config.own_hosts[0]),
+                    "To change that, use `pintle member move`.");
+  }
   return absl::OkStatus();
 }
 
@@ -157,12 +167,13 @@ absl::Status SetUpMachine(Context& context, SetupRequest request) {
   PINTLE_RETURN_IF_ERROR(CompleteIdentity(machine, request));
   if (request.token.empty() && !request.others.empty() && !machine.keyring)
     return context.UsageError("other machines need a token: give --token or --token-file");
-  PINTLE_RETURN_IF_ERROR(CheckSettingsAgree(machine, request.settings));
+  PINTLE_RETURN_IF_ERROR(CheckSettingsAgree(machine.config, request.settings));
   const bool is_member = machine.keyring && IdentityOf(machine.config);
   PINTLE_ASSIGN_OR_RETURN(const FoundCluster found, SearchCluster(machine, request, is_member));
   if (found.offer || (!found.exists && !is_member)) {
-    PINTLE_ASSIGN_OR_RETURN(Plan plan, found.offer ? PlanFilesOfOffer(machine, *found.offer)
-                                                   : PlanFilesOfNewCluster(machine, request));
+    PINTLE_ASSIGN_OR_RETURN(Plan plan, found.offer
+                                           ? PlanFilesOfOffer(machine, request, *found.offer)
+                                           : PlanFilesOfNewCluster(machine, request));
     PINTLE_RETURN_IF_ERROR(Execute(plan, context.run));
     if (context.run.dry_run) return absl::OkStatus();  // the other steps need these files
     PINTLE_ASSIGN_OR_RETURN(machine, FindInstallation(context.member));

@@ -14,6 +14,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/host/settings_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/join_token.h"
@@ -142,8 +143,10 @@ absl::Status TokenCreateCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(machine, context.client));
   PINTLE_RETURN_IF_ERROR(ConnectForTokens(machine, connector).status());
   const std::string token = given.empty() ? keyring::GenerateJoinToken() : given;
-  PINTLE_RETURN_IF_ERROR(
-      Execute({.steps = {StoreTokenStep(machine, connector, token, ttl)}}, context.run));
+  Plan plan;
+  PlanGrownMarker(machine, plan);
+  plan.steps.push_back(StoreTokenStep(machine, connector, token, ttl));
+  PINTLE_RETURN_IF_ERROR(Execute(plan, context.run));
   return context.run.dry_run || !given.empty() ? absl::OkStatus()
                                                : PrintJoinLine(machine, connector, token, ttl);
 }

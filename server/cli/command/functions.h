@@ -6,7 +6,8 @@
 namespace pintle::server::cli {
 
 CommandFunction StatusCommand, TopCommand, MemberJoinCommand, MemberRemoveCommand,
-    MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand, MemberRunCommand;
+    MemberMoveCommand, MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand,
+    MemberRunCommand;
 CommandFunction ClusterCommand, TokenGenerateCommand, TokenCreateCommand, TokenListCommand,
     TokenRevokeCommand;
 CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;

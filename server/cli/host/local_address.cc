@@ -1,9 +1,12 @@
 #include "server/cli/host/local_address.h"
 
+#include <ifaddrs.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <array>
+#include <set>
 
 #include "absl/functional/function_ref.h"
 #include "server/storage/descriptor.h"
@@ -11,40 +14,54 @@
 namespace pintle::server::cli {
 namespace {
 
-// Whether `attempt` succeeds for one of the host's addresses, each with a new UDP socket.
-bool AnyAddressOf(const std::string& host, const char* port,
-                  absl::FunctionRef<bool(int socket, const addrinfo&)> attempt) {
+std::string NumericHost(const sockaddr* address) {
+  std::array<char, NI_MAXHOST> text{};
+  if (address != nullptr)
+    getnameinfo(address, sizeof(sockaddr_in6), text.data(), text.size(), nullptr, 0,
+                NI_NUMERICHOST);
+  return text.data();
+}
+
+bool AnyAddressOf(const std::string& host, absl::FunctionRef<bool(const addrinfo&)> fits) {
   const addrinfo hints{.ai_socktype = SOCK_DGRAM};
   addrinfo* found = nullptr;
-  if (getaddrinfo(host.c_str(), port, &hints, &found) != 0) return false;
-  bool succeeded = false;
-  for (const addrinfo* each = found; each != nullptr && !succeeded; each = each->ai_next) {
-    const storage::Descriptor probe(socket(each->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-    succeeded = attempt(probe.get(), *each);
-  }
+  if (getaddrinfo(host.c_str(), "2380", &hints, &found) != 0) return false;
+  bool any = false;
+  for (const addrinfo* each = found; each != nullptr && !any; each = each->ai_next)
+    any = fits(*each);
   freeaddrinfo(found);
-  return succeeded;
+  return any;
 }
 
 }  // namespace
 
+// A trial bind would accept any address under net.ipv4.ip_nonlocal_bind, which keepalived needs.
 bool IsLocalAddress(const std::string& host) {
-  return AnyAddressOf(host, "0", [](int socket, const addrinfo& address) {
-    return bind(socket, address.ai_addr, address.ai_addrlen) == 0;
+  std::set<std::string> own = {"0.0.0.0", "::"};
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return false;
+  for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next)
+    own.insert(NumericHost(each->ifa_addr));
+  freeifaddrs(all);
+  return AnyAddressOf(host, [&own](const addrinfo& address) {
+    const std::string text = NumericHost(address.ai_addr);
+    return own.contains(text) || text.starts_with("127.");
   });
 }
 
 std::string AddressToward(const std::string& host) {
-  std::array<char, NI_MAXHOST> text{};
-  AnyAddressOf(host, "2380", [&text](int socket, const addrinfo& address) {
+  std::string source;
+  AnyAddressOf(host, [&source](const addrinfo& address) {
+    const storage::Descriptor probe(socket(address.ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     sockaddr_storage storage{};
     auto* const own = reinterpret_cast<sockaddr*>(&storage);
     socklen_t size = sizeof storage;
-    return connect(socket, address.ai_addr, address.ai_addrlen) == 0 &&
-           getsockname(socket, own, &size) == 0 &&
-           getnameinfo(own, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0;
+    if (connect(probe.get(), address.ai_addr, address.ai_addrlen) == 0 &&
+        getsockname(probe.get(), own, &size) == 0)
+      source = NumericHost(own);
+    return !source.empty();
   });
-  return text.data();
+  return source;
 }
 
 }  // namespace pintle::server::cli

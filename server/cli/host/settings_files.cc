@@ -17,6 +17,7 @@
 #include "net/tls/private_file.h"
 #include "server/cli/host/data_files.h"
 #include "server/config/config_file.h"
+#include "server/config/keyring_config.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
@@ -70,6 +71,16 @@ absl::Status PlanUnforcedStart(const Installation& installation, Plan& plan) {
                           return WriteSettingsFile(installation, path, text);
                         }});
   return absl::OkStatus();
+}
+
+void PlanGrownMarker(const Installation& installation, Plan& plan) {
+  const std::string path = GrownMarkerPath(installation.config);
+  if (!installation.keyring || installation.keyring->members.size() != 1 ||
+      !installation.config.implied.peers || access(path.c_str(), F_OK) == 0)
+    return;
+  plan.steps.push_back(
+      {absl::StrCat("write ", path, ", so that the keyring founds no second cluster"),
+       [&installation, path] { return WriteSettingsFile(installation, path, ""); }});
 }
 
 JoinRecord RecordOf(const Installation& installation, const std::string& name,

@@ -23,6 +23,9 @@ absl::Status WriteSettingsFile(const Installation& installation, const std::stri
 // note. An error if the file cannot be changed line by line.
 absl::Status PlanUnforcedStart(const Installation& installation, Plan& plan);
 
+// Adds the step that writes GrownMarkerPath, if the keyring needs it.
+void PlanGrownMarker(const Installation& installation, Plan& plan);
+
 // A record of this name and these hosts.
 JoinRecord RecordOf(const Installation& installation, const std::string& name,
                     const std::vector<std::string>& hosts);

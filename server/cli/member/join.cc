@@ -59,6 +59,7 @@ absl::StatusOr<health::Joiner> JoinerOf(const Config& config, const NewMember& s
 absl::Status PlanRecord(const Installation& installation, const NewMember& self, Plan& plan) {
   const Config& config = installation.config;
   PINTLE_RETURN_IF_ERROR(PlanUnforcedStart(installation, plan));
+  PlanGrownMarker(installation, plan);
   const bool settings_suffice = config.initial_cluster_state == "existing" &&
                                 config.join_peer_urls.empty() && self.record.hosts.empty() &&
                                 config.initial_cluster.size() > 1 && !config.implied.peers;

@@ -53,6 +53,18 @@ absl::Status MemberRemoveCommand(CLI::App& app, Context& context) {
   });
 }
 
+absl::Status MemberMoveCommand(CLI::App& app, Context& context) {
+  std::string text;
+  AddOption(app, "new [NAME=]HOST[,HOST]", text, "This machine's addresses, and a new name")
+      ->required();
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(text));
+  return context.RunProcedure([&](const auto& member, const auto& connector) {
+    return PlanMove(member, connector, text.find('=') == std::string::npos ? "" : own.first,
+                    own.second);
+  });
+}
+
 absl::Status MemberRecoverCommand(CLI::App& app, Context& context) {
   bool keep_revisions = false;
   app.add_flag("--keep-revisions", keep_revisions,

@@ -38,6 +38,9 @@ health::OwnData OwnDataOf(const Config& config);
 
 absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connector& connector,
                                 const std::string& name);
+// `name`: empty to keep it.
+absl::StatusOr<Plan> PlanMove(const Installation& installation, const Connector& connector,
+                              const std::string& name, const std::vector<std::string>& hosts);
 
 struct RecoverRequest {
   bool keeps_revisions = false;

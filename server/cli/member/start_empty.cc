@@ -11,6 +11,12 @@ namespace pintle::server::cli {
 
 absl::StatusOr<Plan> PlanStartEmpty(const Installation& installation, const Connector& connector) {
   const Config& config = installation.config;
+  if (!config.is_listed) {
+    return Obstacle(
+        "no list of initial members has this one, so it would found a cluster of its own",
+        "Run `pintle cluster create --accept-data-loss` on one machine, and `pintle "
+        "cluster join` on the others.");
+  }
   if (!config.join_peer_urls.empty()) {
     return Obstacle(
         "this machine has joined a cluster, and founds none",

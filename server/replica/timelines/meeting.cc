@@ -16,7 +16,7 @@ namespace {
 
 constexpr char kMeetingHeader[] = "pintle timelines met";
 constexpr char kRestoreInstead[] =
-    "do the same, and then run `pintle snapshot restore` with that backup on every member";
+    "do the same, and then restore the cluster from that backup with `pintle snapshot restore`";
 
 std::string SideText(const Standing& side) {
   return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
@@ -85,8 +85,8 @@ std::string Meeting::Advice() const {
   if (is_refounding()) return RefoundingAdvice(stopped(), serving(), CanResume());
   if (is_fork()) {
     return "Run `pintle member add` on each stopped member; it saves that member's writes as a "
-           "backup first. To continue with those writes instead, then run `pintle snapshot "
-           "restore` with that backup on every member.";
+           "backup first. To continue with those writes instead, then restore the cluster from "
+           "that backup with `pintle snapshot restore`.";
   }
   if (is_apart()) {
     return "Their writes are never merged, so check which one each client uses. If one is a copy, "

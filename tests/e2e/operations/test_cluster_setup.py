@@ -1,5 +1,5 @@
-"""`pintle cluster` and `pintle token` on machines that have only the package's configuration file. There is no systemd here, so the
-test starts a member when its command says so. tests/release/package/guides runs the same commands under systemd."""
+"""`pintle cluster` and `pintle token` on machines that have only the package's configuration file. There is no systemd here,
+so the test starts a member when its command says so. tests/release/package/guides runs the same commands under systemd."""
 
 import json
 import shutil
@@ -14,8 +14,8 @@ from tests.lib import machines
 from tests.lib.deadline import wait_for
 from tests.lib.processes import BINARY, ROOT, main, pintle, run
 
-NO_PATIENCE = 0  # the command asks the other machines once
-AT_ONCE = f"--timeout={NO_PATIENCE}s"
+# For commands that must give up.
+AT_ONCE, A_FEW_ROUNDS = (f"--timeout={seconds}s" for seconds in (0, 2))
 STORE = ("--role=store", "--archive=none")
 
 
@@ -25,10 +25,12 @@ class NewHost(Host):
         self.address = self.machine.address
         self.reimage()
 
-    def reimage(self):
+    def reimage(self, keeps_data=False):
         self.process.stop(signal.SIGKILL)
-        shutil.rmtree(self.directory)
-        self.directory.mkdir()
+        if not keeps_data:
+            shutil.rmtree(self.directory / "data", ignore_errors=True)
+        for path in filter(Path.is_file, self.directory.iterdir()):
+            path.unlink()
         packaged = Path(ROOT, "deploy/install/pintle.yaml").read_text(encoding="utf-8")
         self.config.write_text(packaged.replace("data-dir: /var/lib/pintle\n", f"data-dir: {self.directory}/data\n"))
 
@@ -45,8 +47,9 @@ class NewHost(Host):
         return report
 
     def is_member(self):
-        members = json.loads(run(*self.machine.inside(BINARY, "status", "--json", f"--config-file={self.config}"), check=False).stdout)
-        return any(each["state"] in ("leader", "follower") and each["name"] == self.address for each in members.get("members", []))
+        done = run(*self.machine.inside(BINARY, "status", "--json", f"--config-file={self.config}"), check=False)
+        members = json.loads(done.stdout).get("members", [])
+        return any(each["state"] in ("leader", "follower") and each["name"] == self.address for each in members)
 
     def create(self, *arguments):
         """Returns the arguments of the printed command."""
@@ -56,7 +59,8 @@ class NewHost(Host):
         return {each["name"]: each["id"] for each in self.status()["members"]}
 
     def settings(self):
-        return {path.name: path.read_text().replace(str(self.directory), "") for path in self.directory.iterdir() if path.is_file()}
+        files = filter(Path.is_file, self.directory.iterdir())
+        return {path.name: path.read_text().replace(str(self.directory), "") for path in files}
 
 
 class ClusterSetup(HostsTest):
@@ -95,7 +99,8 @@ class ClusterSetup(HostsTest):
         self.assertIn("Stop all members", m1.pintle("snapshot", "restore", "--at=latest", status=1))
         for host in hosts:
             host.process.stop()
-        self.assertIn("only member", m2.pintle("snapshot", "restore", "--at=latest"))
+        self.assertIn("only one member is restored", m2.pintle("snapshot", "restore", "--at=latest", status=1))
+        self.assertIn("only member", m2.pintle("snapshot", "restore", "--at=latest", "--alone"))
         m2.process.start()
         m2.wait_for_members(m2.address)
         self.assertIn("member add", m1.pintle("snapshot", "restore", "--at=latest", status=1))
@@ -126,14 +131,27 @@ class ClusterSetup(HostsTest):
         self.assertEqual([name for name, now in m2.ids().items() if now != before[name]], [m1.address])
         self.assertEqual(m1.etcdctl("get", "key", "--print-value-only"), "first\n")
 
+        before = m1.ids()
+        m3.reimage(keeps_data=True)
+        self.assertIn("differs from --tls-san", m3.pintle("cluster", *create, "--tls-san=lb", status=1))
+        m3.set_up(*create)
+        self.assertEqual(m1.ids(), before)
+
         # Neither a lost disk nor a reimaged machine is a new cluster while the others are down.
         for host in hosts:
             host.process.stop()
         shutil.rmtree(m1.directory / "data")
-        self.assertIn("no list of initial members", run(*m1.machine.inside(BINARY, f"--config-file={m1.config}"), check=False).stderr)
+        self.assertIn("no list of initial members", run(*m1.process.arguments, check=False).stderr)
         self.assertIn("none of its data", m1.pintle("cluster", "create", f"--address={m1.address}", status=1))
+        self.assertIn("cluster create", m1.pintle("member", "start-empty", status=1))
         m1.reimage()
         self.assertIn("gave up waiting", m1.pintle("cluster", *create, AT_ONCE, status=1))
+        m2.reimage(keeps_data=True)
+        self.assertIn("holds a cluster's data", m2.pintle("cluster", "create", f"--address={m2.address}", *STORE, status=1))
+        pair = ("cluster", "create", m1.address, m2.address, f"--token-file={token}", *STORE, A_FEW_ROUNDS)
+        with ThreadPoolExecutor() as pool:
+            for output in pool.map(lambda host: host.pintle(*pair, status=1), (m2, m1)):
+                self.assertIn("gave up waiting", output)
 
     def test_only_a_valid_token_gets_the_keyring(self):
         m1, m2 = self.hosts(1, 2)
@@ -150,7 +168,8 @@ class ClusterSetup(HostsTest):
 
         # The ID is no secret, and gets nothing without the rest.
         name = token.split(".")[0]
-        probe = run("openssl", "s_client", "-connect", f"{m1.address}:2380", "-psk_identity", name, "-psk", "00" * 32, "-quiet", check=False)
+        probe = run("openssl", "s_client", "-connect", f"{m1.address}:2380", "-psk_identity", name, "-psk", "00" * 32,
+                    "-quiet", check=False)
         self.assertEqual(probe.stdout, "")
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection((m1.address, 6443))
@@ -177,6 +196,10 @@ class ClusterSetup(HostsTest):
         m1.config.write_text(packaged.replace("http://localhost:2379", "http://0.0.0.0:2379"))
         self.assertIn("URLs", m1.pintle("cluster", "create", f"--address={m1.address}", *STORE, status=1))
         m1.config.write_text(packaged)
+        credentials = f"--archive-credentials-file={__file__}"
+        for flags in (["--archive=relative"], ["--archive=/missing"], ["--archive=none", credentials]):
+            m1.pintle("cluster", "create", f"--address={m1.address}", "--role=store", *flags, status=None)
+            self.assertEqual(m1.config.read_text(), packaged)
         m1.process.start()
         wait_for("the single member", lambda: m1.status().get("quorum"))
         m1.process.stop()
@@ -192,6 +215,43 @@ class ClusterSetup(HostsTest):
         m2.keyring.unlink()
         m2.set_up(*join)
         self.assertEqual(m2.config.read_text(), own)
+
+    def test_names_and_addresses_stay_with_their_machines(self):
+        m1, m2, m3 = self.hosts(1, 2, 3)
+        m1.config.write_text(m1.config.read_text().replace("name: default", f"name: {m1.address}"))
+        m2.machine.do("sysctl", "net.ipv4.ip_nonlocal_bind=1")
+        m2.set_up(*m1.create())
+        m3.create()
+        self.assertIn("gave up waiting", m3.pintle("cluster", "join", m1.address, AT_ONCE, status=1))
+
+        moved = machines.NETWORK + "22"
+        m2.machine.do("ip", "address", "add", moved + "/24", "dev", "eth0")
+        self.assertIn("member move", m2.pintle("cluster", "join", m1.address, f"--address={moved}", status=1))
+        update = m2.pintle("member", "move", moved).split("`")[1].split()[1:]
+        self.client_of(m1)
+        m1.etcdctl(*update)
+        m2.process.stop()
+        m2.process.start()
+        wait_for("the new address", lambda: m2.certified_hosts()[0] == moved)
+        m1.etcdctl("put", "key", "moved", address=moved)
+        self.assertFalse(m2.report("member", "move", moved)["changed"])
+
+    def test_a_keyring_of_one_member_founds_no_second_cluster(self):
+        m1, m2, m3 = Host(self, 1), Host(self, 2), NewHost(self, 3)
+        pintle("certs", f"m1={m1.machine.address}", cwd=self.directory)
+        for host in (m1, m2):
+            shutil.copy(self.directory / "m1.keyring", host.keyring)
+        m1.process.start()
+        m1.wait_for_members("m1")
+        m2.pintle("member", "add", f"m2={m2.machine.address}")
+        m2.process.start()
+        m3.config.write_text(m3.config.read_text() + f"wal-dir: {m3.directory}/wal\n")
+        m3.set_up(*m1.pintle("token", "create").splitlines()[-1].split()[2:])
+        for host in (m1, m2, m3):
+            host.process.stop()
+            for name in ("data", "wal"):
+                shutil.rmtree(host.directory / name)
+            self.assertIn("no list of initial members", run(*host.process.arguments, check=False).stderr)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_killed_command_can_be_repeated(self):

@@ -2,6 +2,7 @@
 
 Commands look for members in /proc, so this runs in namespaces of its own. Exit status 77: it cannot create them."""
 
+import hashlib
 import json
 import os
 import pathlib
@@ -16,11 +17,14 @@ from tests.lib.deadline import wait_for
 from tests.lib.member import Member
 from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, run, temporary_directory
 
+TOKEN = hashlib.sha256(b"0" * 40).hexdigest()[:8] + "." + "0" * 40
+NO_WAIT = "0s"  # there is no other machine
 # The commands that find a member, with the arguments that they need.
 ARGUMENTS = {
-    "status": "", "top": "", "cluster create": "--address=127.0.0.1", "cluster join": "--address=127.0.0.1 127.0.0.2",
+    "status": "", "top": "", "cluster create": "--address=127.0.0.1 --role=store --archive=none",
+    "cluster join": f"--address=127.0.0.1 127.0.0.2 --token={TOKEN} --timeout={NO_WAIT}",
     "token create": "", "token list": "", "token revoke": "--all",
-    "member add": "", "member replace": "m9", "member remove": "m9", "member recover": "",
+    "member add": "", "member replace": "m9", "member remove": "m9", "member move": "127.0.0.1", "member recover": "",
     "member resume": "", "member start-empty": "",
     "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
     "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",
@@ -139,7 +143,7 @@ class CommandTableTest(unittest.TestCase):
                 self.assert_parses(*shlex.split(line.partition(">")[0].replace("/var/lib/etcd", "."))[1:])
 
     def test_missing_arguments_are_usage_errors(self) -> None:
-        for line in ("snapshot", "snapshot restore", "snapshot save", "snapshot status", "member remove", "member replace",
+        for line in ("snapshot", "snapshot restore", "snapshot save", "snapshot status", "member remove", "member move",
                      "undo", "history", "salvage", "rollback", "archive export", "inspect snapshot", "controllers"):
             self.assertEqual(self.pintle(*line.split(), check=False).returncode, 2, line)
 

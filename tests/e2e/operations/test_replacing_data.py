@@ -61,7 +61,9 @@ WITHOUT_ROW = {
     "they change no files": "status, top, kubeconfig, join-command, web-ui, snapshot status, archive list, archive verify, "
                             "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
                             "upgrade check, upgrade hold, upgrade finish",
-    "they replace only single files": "member remove, member resume, member recover, member start-empty, envtest",
+    "they replace only single files": "member remove, member move, member resume, member recover, member start-empty, envtest",
+    "they change only the store": "token generate, token create, token list, token revoke",
+    "test_cluster_setup.py kills them": "cluster create, cluster join",
     "it runs `member replace`": "member run",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
 # The old state, a command, and its error.
