@@ -207,7 +207,7 @@ class CommandTableTest(unittest.TestCase):
         for name in sorted(set(ARGUMENTS) - {"archive serve"}):
             with self.subTest(name):
                 done = self.rehearse(name)
-                if name in ON_FILES or name.startswith(("member", "migrate", "snapshot restore")):
+                if name in ON_FILES or name.startswith(("member", "cluster", "migrate", "snapshot restore")):
                     self.assertNotEqual(done.returncode, 0)
                     self.assertRegex(done.stdout + done.stderr, "several members|is required")
                 else:
