@@ -23,7 +23,6 @@
 #include "server/certificate_metrics.h"
 #include "server/config/api_urls.h"
 #include "server/config/flags.h"
-#include "server/etcd/auth/password_gate.h"
 #include "server/etcd/etcd_face.h"
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
@@ -202,6 +201,7 @@ absl::StatusOr<etcd::AuthOptions> AuthOptionsOf(const Config& config) {
     auth.bcrypt_cost = static_cast<int>(config.bcrypt_cost);
   }
   auth.client_certificates = config.client_tls.client_cert_auth;
+  auth.is_required = config.client_tls.ask_for_certificate;
   auth.password_threads = SomeThreads();
   return auth;
 }
@@ -318,7 +318,6 @@ struct Server::Impl {
   std::unique_ptr<net::IoThreads> api_handshakes;
   std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
-  std::unique_ptr<etcd::PasswordGate> password_gate;  // null unless certificates are optional
   std::unique_ptr<page::ApiPages> api_pages;
   bool serves_page_to_anybody = true;
   std::unique_ptr<net::Server> clients;
@@ -499,11 +498,8 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   clean_metrics_paths = std::make_unique<etcd::CleanPaths>(*metrics_only);
   const bool separate = !config.listen_client_http_urls.empty();
   net::HttpHandler* http = client_pages.get();
-  if (config.client_tls.ask_for_certificate) {
-    password_gate = std::make_unique<etcd::PasswordGate>(node->member(), router, *http);
-    http = password_gate.get();
-  }
-  net::HttpHandler& beside_grpc = separate ? static_cast<net::HttpHandler&>(no_http) : *http;
+  if (config.client_tls.ask_for_certificate) http = client_access.get();  // the web UI has no login
+  net::HttpHandler& beside_grpc = separate ? no_http : *http;
   clients = std::make_unique<net::Server>(*io, for_clients, &router, beside_grpc);
   client_http = std::make_unique<net::Server>(*io, for_clients, nullptr, *http);
   metrics = std::make_unique<net::Server>(*io, options, nullptr, *clean_metrics_paths);

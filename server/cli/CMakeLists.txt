@@ -9,7 +9,7 @@ pintle_sources(pintle_server
     certs/certs_command.cc
     certs/join_command.cc
     chart/chart_command.cc
-    chart/pod_restore.cc
+    chart/restore_command.cc
     client/client.cc
     client/connector.cc
     client/credentials.cc

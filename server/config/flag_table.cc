@@ -207,9 +207,6 @@ std::vector<Flag> SecurityFlags() {
       {"key-file", "", "Key file for --cert-file.", false, TlsText(kClient, &Tls::key_file)},
       {"client-cert-auth", "false", "Require client certificates (mTLS).", true,
        TlsTruth(kClient, &Tls::client_cert_auth)},
-      {"client-cert-optional", "false",
-       "Admit clients without a certificate, but only once authentication is enabled.", true,
-       TlsTruth(kClient, &Tls::ask_for_certificate)},
       {"trusted-ca-file",
        "",
        "CA bundle for client certificates.",
@@ -263,11 +260,6 @@ std::vector<Flag> SecurityFlags() {
        false, Number(&Config::bcrypt_cost, 0, INT64_MAX)},
       {"self-signed-cert-validity", "1", "Validity of self-signed certificates, in years.", false,
        AtMost(&Config::self_signed_cert_validity, 100, "self-signed-cert-validity")},
-  };
-}
-
-std::vector<Flag> TlsProtocolFlags() {
-  return {
       {"cipher-suites", "", "TLS 1.2 ciphers, by Go name.", false, List(&Config::cipher_suites)},
       {"tls-min-version", "TLS1.2", "Minimum version: TLS1.2 or TLS1.3.", false,
        Text(&Config::tls_min_version)},

@@ -273,6 +273,9 @@ std::vector<Flag> OwnFlags() {
        "Further host names and addresses for the certificates that the member makes from its "
        "keyring, such as a load balancer's.",
        false, List(&Config::tls_san)},
+      {"client-cert-optional", "false",
+       "Admit clients without a certificate, but only once authentication is enabled.", true,
+       Truth([](Config& config) -> bool& { return config.client_tls.ask_for_certificate; })},
       {"report-version", "", "The etcd version reported to clients, for tests.", false,
        SetReportVersion},
   };

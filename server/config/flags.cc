@@ -25,7 +25,6 @@ std::vector<Flag> MakeFlags() {
   add("Member", MemberFlags());
   add("Cluster", ClusterFlags());
   add("Security", SecurityFlags());
-  add("Security", TlsProtocolFlags());
   add("Transport", TransportFlags());
   add("Logging", LoggingFlags());
   add("Store maintenance", UpkeepFlags());

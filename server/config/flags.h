@@ -54,7 +54,6 @@ std::string EnvironmentName(std::string_view flag);  // "data-dir" → "ETCD_DAT
 std::vector<Flag> MemberFlags();
 std::vector<Flag> ClusterFlags();
 std::vector<Flag> SecurityFlags();
-std::vector<Flag> TlsProtocolFlags();
 std::vector<Flag> TransportFlags();
 std::vector<Flag> LoggingFlags();
 std::vector<Flag> UpkeepFlags();

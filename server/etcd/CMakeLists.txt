@@ -27,7 +27,6 @@ pintle_sources(pintle_etcd
     auth/auth_passwords.cc
     auth/auth_rules.cc
     auth/auth_service.cc
-    auth/password_gate.cc
     cluster/cluster_service.cc
     cluster/downgrade.cc
     cluster/health_checks.cc

@@ -81,6 +81,10 @@ absl::Status ErrRevisionNeedsFragments() {
       "pintle: the events of one revision exceed 2 GiB; watch with fragments");
 }
 
+absl::Status ErrAwaitsAuthentication() {
+  return absl::UnavailableError(
+      "pintle: a certificate is required until authentication is enabled");
+}
 absl::Status ErrCannotCatchUp() {
   return absl::UnavailableError(
       "pintle: too many watches are catching up, or the member is stopping");

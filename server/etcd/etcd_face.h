@@ -34,6 +34,7 @@ namespace pintle::server::etcd {
 struct AuthOptions {
   std::shared_ptr<const Jwt> jwt;        // --auth-token=jwt,…; absent: simple tokens
   bool client_certificates = false;      // --client-cert-auth: their names are users'
+  bool is_required = false;              // --client-cert-optional: see serving_gate.h
   int bcrypt_cost = kDefaultBcryptCost;  // --bcrypt-cost
   int password_threads = 0;              // 0: passwords are hashed where they come in
 };

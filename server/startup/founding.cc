@@ -214,13 +214,9 @@ std::vector<uint64_t> SettingsIdsOf(const Config& config) {
   // A keyring has a random token, which stays when its members get other addresses.
   if (config.initial_cluster_token != Config().initial_cluster_token)
     ids.push_back(base::Hash64(config.initial_cluster_token, 0));
-  if (!config.restore_id.empty()) ids.push_back(RestoreIdHashOf(config));
+  if (!config.restore_id.empty())  // another cluster at the location may use the same ID
+    ids.push_back(base::Hash64(config.initial_cluster[0].peer_urls[0] + config.restore_id, 0));
   return ids;
-}
-
-// Another cluster at the same location may use the same ID.
-uint64_t RestoreIdHashOf(const Config& config) {
-  return base::Hash64(config.initial_cluster.front().peer_urls.front() + config.restore_id, 0);
 }
 
 std::vector<uint64_t> FoundersOf(const Config& config) {

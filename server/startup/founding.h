@@ -45,9 +45,8 @@ absl::Status GuardFounding(const Config& config, bool is_unattended,
 absl::Status RequestEmptyStart(const Config& config);
 bool IsEmptyStartRequested(const Config& config);
 
-// For archive::Origin.
+// For archive::Origin. With Config::restore_id, the last one stands for that.
 std::vector<uint64_t> SettingsIdsOf(const Config& config);
-uint64_t RestoreIdHashOf(const Config& config);  // one of them, with Config::restore_id
 // For replica::MemberOptions. Empty if the cluster came from etcd's files.
 std::vector<uint64_t> FoundersOf(const Config& config);
 

@@ -58,6 +58,10 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
 
 absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
                                                           RestoreRequest& request) {
+  if (!request.file.empty() && !IsArchive(request.file)) {
+    if (options.at.empty() && options.source.series.empty()) return nullptr;
+    return options.context.UsageError("--at and --series need an archive, not a backup file");
+  }
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
   options.source.from = request.file;
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));

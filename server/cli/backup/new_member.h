@@ -25,7 +25,7 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
                                                 bool waits_for_members);
 
 // Writes a state of an archive as a backup, which the rest of the restore takes like any other.
-// `request.file`: the archive, or a backup in S3; empty: the member's archive.
+// An empty `request.file` means the member's archive. Null: it is a local backup already.
 absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
                                                           RestoreRequest& request);
 

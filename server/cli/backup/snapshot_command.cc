@@ -189,12 +189,8 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
       return absl::OkStatus();
     }
   }
-  std::unique_ptr<Scratch> exported;
-  if (arguments.file.empty() || IsArchive(arguments.file)) {
-    PINTLE_ASSIGN_OR_RETURN(exported, ExportForRestore(arguments.past, arguments.if_new, request));
-  } else if (!arguments.past.at.empty() || !arguments.past.source.series.empty()) {
-    return context.UsageError("--at and --series need an archive, not a backup file");
-  }
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Scratch> exported,
+                          ExportForRestore(arguments.past, arguments.if_new, request));
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, *target, request);
   request.raises_revision = !arguments.keep_revisions;
   return context.RunProcedure(

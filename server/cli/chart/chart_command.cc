@@ -1,20 +1,10 @@
-// `pintle chart`: what the Helm chart's pods run (docs/decisions/0044-chart.md).
-#include <unistd.h>
-
-#include <cerrno>
-#include <filesystem>
-#include <string>
-
+// `pintle chart keyring` and `stop`, which use the Kubernetes API (docs/decisions/0044-chart.md).
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/cli/chart/pod_restore.h"
 #include "server/cli/command/functions.h"
-#include "server/cli/core/terminal.h"
-#include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
 #include "server/cli/undo/live_api.h"
 
@@ -53,7 +43,7 @@ absl::Status ChartKeyringCommand(CLI::App& app, Context& context) {
   if (!existing.is_null()) return Execute({.notes = {"The Secret exists; nothing to do."}}, {});
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json running, api.Get(set));
   if (Int(running, "status.readyReplicas") > 0) {
-    return Obstacle(absl::StrCat("the Secret ", name, " is missing, but members are running"),
+    return Obstacle("the Secret " + name + " is missing, but members are running",
                     "Put it back. A new keyring would not fit their data.");
   }
   const absl::Time now = absl::Now();
@@ -62,17 +52,14 @@ absl::Status ChartKeyringCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(
       const net::CertifiedKey client,
       keyring::MakeClientCertificate(ca, "root", {}, absl::InfiniteDuration(), now));
-  const nlohmann::json secret = {{"apiVersion", "v1"},
-                                 {"kind", "Secret"},
-                                 {"metadata", {{"name", name}, {"namespace", set.name_space}}},
-                                 {"data",
-                                  {{key, absl::Base64Escape(keyring::ToText(keys))},
-                                   {"ca.crt", absl::Base64Escape(ca.certificate)},
-                                   {"tls.crt", absl::Base64Escape(client.certificate)},
-                                   {"tls.key", absl::Base64Escape(client.key)}}}};
-  return Execute(
-      {.steps = {{"create the Secret " + name, [&] { return api.CreateByName(secret).status(); }}}},
-      {});
+  nlohmann::json secret = {{"apiVersion", "v1"}, {"kind", "Secret"}};
+  secret["metadata"] = {{"name", name}, {"namespace", set.name_space}};
+  secret["data"] = {{key, absl::Base64Escape(keyring::ToText(keys))},
+                    {"ca.crt", absl::Base64Escape(ca.certificate)},
+                    {"tls.crt", absl::Base64Escape(client.certificate)},
+                    {"tls.key", absl::Base64Escape(client.key)}};
+  const auto create = [&] { return api.CreateByName(secret).status(); };
+  return Execute({.steps = {{"create the Secret " + name, create}}}, {});
 }
 
 absl::Status ChartStopCommand(CLI::App& app, Context& context) {
@@ -89,27 +76,6 @@ absl::Status ChartStopCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
                           Connector::ForMember(member, ClientFlagsFromVariables()));
   return RemoveSurplusMembers(member, connector, *replicas, /*is_stopping=*/true);
-}
-
-absl::Status ChartRestoreCommand(CLI::App& app, Context& context) {
-  PastOptions past{.context = context};
-  bool is_automatic = false;
-  AddSourceOptions(app, past);
-  AddAtOption(app, past, "none");
-  app.add_flag("--automatic", is_automatic,
-               "Restore the archive's newest state if all members are empty");
-  PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  context.member = {.may_be_stopped = true, .is_to_be_run = true};
-  PINTLE_ASSIGN_OR_RETURN(Installation member, FindInstallation(context.member));
-  member.config.restore_id = VariableOrEmpty("PINTLE_RESTORE_ID");
-  member.supervisor = nullptr;
-  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
-  PINTLE_RETURN_IF_ERROR(RestorePod(member, connector, past, is_automatic));
-  // A member must not inherit the restore's memory, threads and signal handlers.
-  std::error_code ignored;
-  const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored);
-  execl(program.c_str(), "pintle", "member", "run", nullptr);
-  return absl::ErrnoToStatus(errno, program);
 }
 
 }  // namespace pintle::server::cli

@@ -114,8 +114,7 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
     member.config.restore_id = VariableOrEmpty("PINTLE_RESTORE_ID");
     hooks.on_ready = [flags] { std::thread(FinishPodStart, flags).detach(); };
   }
-  PINTLE_ASSIGN_OR_RETURN(Connector connector,
-                          Connector::ForMember(member, ClientFlagsFromVariables()));
+  PINTLE_ASSIGN_OR_RETURN(auto connector, Connector::ForMember(member, ClientFlagsFromVariables()));
   PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector, is_pod));
   connector = {};  // the member must not keep root's key
   context.exit_status = Serve(config, hooks);

@@ -1,8 +1,5 @@
 #include "server/cli/member/stateful_set.h"
 
-#include <optional>
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/hash64.h"
@@ -101,7 +98,7 @@ absl::Status RemoveSurplusMembers(const Installation& installation, const Connec
 
 absl::Status SetRootPassword(const Installation& installation, ClientFlags flags) {
   namespace pb = etcdserverpb;
-  // PasswordGate admits this address, for which the certificate need not be valid.
+  // The port admits this address before authentication is enabled. A certificate need not name it.
   flags.tls.skip_verify = true;
   const Url& url = installation.config.listen_client_urls.front();
   PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(installation, flags));

@@ -2,11 +2,7 @@
 // (docs/decisions/0044-chart.md). Blocks.
 #pragma once
 
-#include <string>
-
-#include "absl/status/status.h"
 #include "server/cli/client/connector.h"
-#include "server/cli/host/installation.h"
 
 namespace pintle::server::cli {
 

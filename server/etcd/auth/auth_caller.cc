@@ -90,7 +90,8 @@ absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& cal
 absl::Status CheckHttpRoot(const Service& service, const net::Headers& headers) {
   if (!service.member.Serves(replica::Access::kKeys))
     return replica::ErrNotServed(service.member.state(), replica::Access::kLocalCopy);
-  if (!service.member.auth_enabled()) return absl::OkStatus();
+  if (!service.member.auth_enabled())
+    return service.options.auth.is_required ? kv::auth::ErrAuthNotEnabled() : absl::OkStatus();
   const auto view = service.member.view();
   const std::optional<std::string_view> token = TokenOf(headers);
   if (!token.has_value()) return view->auth().CheckRoot(Caller());

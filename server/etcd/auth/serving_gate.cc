@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "server/etcd/errors.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -35,6 +36,15 @@ MethodAccess AccessOfMethod(std::string_view path) {
 class ServingGate : public std::enable_shared_from_this<ServingGate> {
  public:
   explicit ServingGate(ServicePtr service) : service_(std::move(service)) {}
+
+  // True: it has ended the call. Without authentication, every caller would be root.
+  bool Rejects(net::GrpcCall& call) const {
+    if (!service_->options.auth.is_required || service_->member.auth_enabled() ||
+        !call.certificate_name().empty() || call.peer().starts_with("127.0.0.1:"))
+      return false;
+    call.Finish(ErrAwaitsAuthentication());
+    return true;
+  }
 
   bool Passes(MethodAccess method) const {
     const replica::LocalMember& member = service_->member;
@@ -91,6 +101,7 @@ net::UnaryMethod GatedUnaryMethod(std::shared_ptr<ServingGate> gate, MethodAcces
                                   net::UnaryMethod method) {
   return [gate = std::move(gate), access, method = std::move(method)](
              std::string_view request, std::shared_ptr<net::GrpcCall> call) {
+    if (gate->Rejects(*call)) return;
     if (gate->Passes(access)) return method(request, std::move(call));
     const size_t bytes = request.size();
     gate->Wait(access, call, bytes, [method, request = std::string(request), call]() mutable {
@@ -103,6 +114,7 @@ net::StreamMethod GatedStreamMethod(std::shared_ptr<ServingGate> gate, MethodAcc
                                     net::StreamMethod method) {
   return [gate = std::move(gate), access,
           method = std::move(method)](std::shared_ptr<net::GrpcCall> call) -> GatedStream::Inner {
+    if (gate->Rejects(*call)) return nullptr;
     if (gate->Passes(access)) return method(std::move(call));
     auto stream = std::make_unique<GatedStream>();
     call->PauseRequests();

@@ -100,7 +100,8 @@ class Credentials(ChartTest):
         with machine.entered():
             wait_for("a local client", lambda: Gateway("http://127.0.0.1:2379").request("kv/put", {"key": "aw=="})[0] == 200)
         self.assertEqual(Gateway(url(0)).request("kv/range", {"key": "aw=="})[0], 503)
-        self.assertEqual(http1.get(url(0) + "/page/top").status, 503)
+        self.assertEqual(http1.get(url(0) + "/page/top").status, 404)
+        self.assertIn("not enabled", http1.request("POST", url(0) + "/admin/members/replace", {}).text)
         for command in (("get", "k"), ("snapshot", "save", f"{self.folder}/copy.db")):
             done = etcdctl(*command, endpoints=url(0), check=False)
             self.assertNotEqual(done.returncode, 0)

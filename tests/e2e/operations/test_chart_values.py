@@ -28,13 +28,15 @@ class ChartValues(unittest.TestCase):
         self.assertIn("replicas: 3", text)
         self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy")
         # As after an upgrade with --reuse-values from a chart that lacked them.
-        oldest = ("image", "insecure", "kubernetesApi", "bootstrap", "storage", "settings", "resources", "nodeSelector", "tolerations")
+        oldest = ("image", "insecure", "kubernetesApi", "bootstrap", "storage", "settings", "resources", "nodeSelector",
+                  "tolerations")
         names = re.findall(r"^(\w+):", Path(ROOT, "deploy/chart/values.yaml").read_text(), re.M)
         self.assertEqual(self.text(**{name: None for name in names if name not in oldest}), text)
 
     def test_no_template_depends_on_anything_but_the_values(self):
         for path in Path(ROOT, "deploy/chart/templates").iterdir():
-            self.assertNotRegex(path.read_text(), r"helm\.sh/hook|\{\{[^}]*\b(lookup|now|rand[A-Z]|gen[A-Z]|uuid|Release\.(Is|Rev))")
+            self.assertNotRegex(path.read_text(),
+                                r"helm\.sh/hook|\{\{[^}]*\b(lookup|now|rand[A-Z]|gen[A-Z]|uuid|Release\.(Is|Rev))")
 
     def test_the_job_gets_another_name_if_its_pod_changes(self):
         def name(**values):

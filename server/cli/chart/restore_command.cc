@@ -1,10 +1,11 @@
-#include "server/cli/chart/pod_restore.h"
+// `pintle chart restore`: a request with an ID, or the automatic restore after the loss of all
+// volumes (docs/decisions/0044-chart.md). No data is replaced until all members have stopped, and
+// have read the same state.
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <memory>
-#include <optional>
-#include <string>
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,7 @@
 #include "server/archive/writer/archiver.h"
 #include "server/cli/backup/new_member.h"
 #include "server/cli/client/survey.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/stateful_set.h"
@@ -28,71 +30,58 @@
 namespace pintle::server::cli {
 namespace {
 
-// The kubelet's probes, while no member serves them.
-class PodProbes final : public net::HttpHandler {
- public:
-  void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override {
-    const bool passes = request.path == "/livez" || (request.path == "/readyz" && is_ready);
-    exchange->Respond(passes ? 200 : 503, {}, "waiting to restore\n");
-  }
-
-  std::atomic<bool> is_ready = false;
-};
-
 std::string RestoreIdOf(const MemberReport& report) {
   if (report.details() == nullptr) return "";
   const auto found = report.details()->settings.find("restore-id");
   return found == report.details()->settings.end() ? "" : found->second;
 }
 
-class PodRestore {
+// It also answers the kubelet's probes, on another thread.
+class PodRestore final : public net::HttpHandler {
  public:
-  PodRestore(const Installation& installation, const Connector& connector,
-             const PastOptions& requested, bool is_automatic, PodProbes& probes)
-      : installation_(installation),
-        config_(installation.config),
-        connector_(connector),
-        requested_(requested),
-        is_automatic_(is_automatic),
-        probes_(probes) {}
+  PodRestore(const Installation& member, const Connector& connector, const PastOptions& requested)
+      : installation_(member), connector_(connector), requested_(requested) {}
+
+  void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override {
+    const bool passes = request.path == "/livez" || (request.path == "/readyz" && is_ready_);
+    exchange->Respond(passes ? 200 : 503, {}, "waiting to restore\n");
+  }
 
   // OK: the member may start. UNAVAILABLE: it waits for others.
-  absl::Status Try() {
+  absl::Status Try(bool is_automatic) {
     const auto files = storage::MakePosixFileSystem();
-    const bool is_asked =
-        !config_.restore_id.empty() && !files->Exists(VolumeNotePath(config_, note()));
+    const std::string note = config_.restore_id.empty() ? "" : "restore-" + config_.restore_id;
+    const bool is_asked = !note.empty() && !files->Exists(VolumeNotePath(config_, note));
     Config founder = config_;
     founder.initial_cluster_state = "new";  // it may have begun to join the lost cluster
     const bool is_empty =
         WouldFoundCluster(founder) ||
         (!IdentityOf(config_) && files->Exists(config_.data_dir + storage::kRestoringPath));
-    if (!is_asked && (!is_automatic_ || !is_empty || IsEmptyStartRequested(config_)))
-      return absl::OkStatus();
+    is_automatic = is_automatic && is_empty && !IsEmptyStartRequested(config_);
+    if (!is_asked && !is_automatic) return absl::OkStatus();
     const auto others = OtherPeerUrls(config_, config_.initial_advertise_peer_urls);
     survey_ = TakeSurvey(connector_, others, 0).value_or(Survey());
-    return is_asked ? TryRequested() : TryAutomatic();
+    if (is_asked) {
+      PINTLE_ASSIGN_OR_RETURN(const bool has_run, HasRequestRun());
+      if (!has_run) PINTLE_RETURN_IF_ERROR(TryRequested());
+      PINTLE_RETURN_IF_ERROR(WriteVolumeNote(config_, note, ""));
+      if (!has_run) return absl::OkStatus();
+    }
+    return is_automatic ? TryAutomatic() : absl::OkStatus();
   }
 
  private:
-  std::string note() const { return "restore-" + config_.restore_id; }
   static bool Serves(const MemberReport& each) { return each.responds && !each.awaits_restore(); }
 
   absl::Status TryRequested() {
-    PINTLE_ASSIGN_OR_RETURN(const bool has_run, HasRequestRun());
-    if (has_run) {
-      Say(absl::StrCat("The restore ", config_.restore_id, " has run already."));
-      PINTLE_RETURN_IF_ERROR(WriteVolumeNote(config_, note(), ""));
-      return Try();
-    }
     // The first export shows that the request can be met, before another member is stopped for it.
     // It is repeated, since the archive's newest state changes until they all have stopped.
     const bool others_serve = std::ranges::any_of(survey_.members, Serves);
     PINTLE_RETURN_IF_ERROR(Export(requested_, others_serve ? "trial" : "final"));
     // A StatefulSet replaces the next pod only once this one is ready. It ends with the first.
-    probes_.is_ready = !has_first_restarted_ && config_.name != config_.initial_cluster[0].name;
+    is_ready_ = !has_first_restarted_ && config_.name != config_.initial_cluster[0].name;
     if (others_serve) return absl::UnavailableError("waiting for the other members to stop");
-    PINTLE_RETURN_IF_ERROR(RestoreIfAllAgree());
-    return WriteVolumeNote(config_, note(), "");
+    return RestoreIfAllAgree();
   }
 
   // A member starts with the ID in its settings only after the restore, and archives a hash of it.
@@ -102,11 +91,11 @@ class PodRestore {
     }
     if (!config_.archive.is_enabled()) return false;
     PINTLE_ASSIGN_OR_RETURN(const auto ends, EndsOfSeries());
+    const uint64_t hash = SettingsIdsOf(config_).back();
     for (const std::string& path : ends) {
       const absl::StatusOr<archive::Contents> file = archive_->Read(path);
       PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(file.status()));
-      if (file.ok() && std::ranges::count(file->origin.settings_ids, RestoreIdHashOf(config_)) > 0)
-        return true;
+      if (file.ok() && std::ranges::count(file->origin.settings_ids, hash) > 0) return true;
     }
     return false;
   }
@@ -123,8 +112,8 @@ class PodRestore {
     // Even an idle cluster adds a file within that time.
     const absl::Duration quiet = archive::ArchiverOptions().max_step();
     if (base::MonotonicNow() - changed_at_ < quiet) {
-      return absl::UnavailableError(absl::StrCat(
-          "waiting until nobody has written the archive for ", absl::FormatDuration(quiet)));
+      return absl::UnavailableError("waiting until nobody has written the archive for " +
+                                    absl::FormatDuration(quiet));
     }
     PINTLE_RETURN_IF_ERROR(Export({.context = requested_.context}, "latest"));
     return RestoreIfAllAgree();
@@ -159,14 +148,8 @@ class PodRestore {
   absl::Status Export(const PastOptions& options, const std::string& purpose) {
     if (purpose == purpose_) return absl::OkStatus();
     DropExport();
-    const std::string& from = options.source.from;
-    request_ = {
-        .file = from, .name = from, .raises_revision = true, .progress = TerminalProgress()};
-    if (from.empty() || IsArchive(from)) {
-      PINTLE_ASSIGN_OR_RETURN(scratch_, ExportForRestore(options, purpose != "latest", request_));
-    } else if (!options.at.empty() || !options.source.series.empty()) {
-      return absl::InvalidArgumentError("--at and --series need an archive, not a backup file");
-    }
+    request_.file = request_.name = options.source.from;
+    PINTLE_ASSIGN_OR_RETURN(scratch_, ExportForRestore(options, purpose != "latest", request_));
     PINTLE_RETURN_IF_ERROR(OpenBackup(*storage::MakePosixFileSystem(), request_).status());
     purpose_ = purpose;
     return absl::OkStatus();
@@ -177,8 +160,8 @@ class PodRestore {
     if (port_ == nullptr) {
       PINTLE_RETURN_IF_ERROR(KeepCertificates(config_));
       PINTLE_ASSIGN_OR_RETURN(const TlsPolicies tls, MakeTlsPolicies(config_));
-      auto port = std::make_unique<replica::FounderPort>(
-          replica::PeerOptions{.listen = PeerListenersOf(config_), .tls = tls.peers}, proposal);
+      const replica::PeerOptions peers{.listen = PeerListenersOf(config_), .tls = tls.peers};
+      auto port = std::make_unique<replica::FounderPort>(peers, proposal);
       PINTLE_RETURN_IF_ERROR(port->Listen());
       port_ = std::move(port);
     }
@@ -198,47 +181,65 @@ class PodRestore {
       return absl::AbortedError(
           absl::StrCat(other.name, " would restore ", page->body, ", but this member ", proposal));
     }
-    probes_.is_ready = false;
+    is_ready_ = false;
     PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanRestore(installation_, connector_, request_));
     plan.notes.clear();  // they are for an operator
     return Execute(plan, {.confirmed = true, .accepts_loss = requested_.context.run.accepts_loss});
   }
 
   const Installation& installation_;
-  const Config& config_;
+  const Config& config_ = installation_.config;
   const Connector& connector_;
   const PastOptions& requested_;
-  const bool is_automatic_;
-  PodProbes& probes_;
+  std::atomic<bool> is_ready_ = false;
   bool has_first_restarted_ = false;
   Survey survey_;
   std::optional<archive::ArchiveFiles> archive_;
   std::vector<std::string> ends_;
   absl::Time changed_at_;
   std::string purpose_;  // of the export; empty: there is none
-  RestoreRequest request_;
+  RestoreRequest request_{.raises_revision = true, .progress = TerminalProgress()};
   std::unique_ptr<Scratch> scratch_;
   std::unique_ptr<replica::FounderPort> port_;
 };
 
-}  // namespace
-
-absl::Status RestorePod(const Installation& installation, const Connector& connector,
-                        const PastOptions& requested, bool is_automatic) {
-  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(installation.config));
-  PodProbes probes;
+absl::Status AwaitRestore(PodRestore& restore, const Config& config, bool is_automatic) {
   net::IoThreads thread(1);
-  net::Server server(thread, {}, nullptr, probes);
-  PINTLE_RETURN_IF_ERROR(ListenOn(server, installation.config.listen_metrics_urls, nullptr));
-  PodRestore restore(installation, connector, requested, is_automatic, probes);
+  net::Server probes(thread, {}, nullptr, restore);
+  PINTLE_RETURN_IF_ERROR(ListenOn(probes, config.listen_metrics_urls, nullptr));
   for (absl::Status said; !Interrupted();) {
-    absl::Status status = restore.Try();
+    absl::Status status = restore.Try(is_automatic);
     if (status.ok()) return status;
     if (std::exchange(said, status) != status)
       Say(absl::StrCat("Not restored yet: ", status.message(), ". ", base::AdviceOf(status)));
     absl::SleepFor(absl::Seconds(absl::IsUnavailable(status) ? 1 : 5));
   }
   return absl::CancelledError("interrupted");
+}
+
+}  // namespace
+
+absl::Status ChartRestoreCommand(CLI::App& app, Context& context) {
+  PastOptions past{.context = context};
+  bool is_automatic = false;
+  AddSourceOptions(app, past);
+  AddAtOption(app, past, "none");
+  app.add_flag("--automatic", is_automatic,
+               "Restore the archive's newest state if all members are empty");
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  context.member = {.may_be_stopped = true, .is_to_be_run = true};
+  PINTLE_ASSIGN_OR_RETURN(Installation member, FindInstallation(context.member));
+  member.supervisor = nullptr;
+  member.config.restore_id = VariableOrEmpty("PINTLE_RESTORE_ID");
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
+  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(member.config));
+  PodRestore restore(member, connector, past);
+  PINTLE_RETURN_IF_ERROR(AwaitRestore(restore, member.config, is_automatic));
+  // A member must not inherit the restore's memory, threads and signal handlers.
+  std::error_code ignored;
+  const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  execl(program.c_str(), "pintle", "member", "run", nullptr);
+  return absl::ErrnoToStatus(errno, program);
 }
 
 }  // namespace pintle::server::cli
