@@ -1,6 +1,5 @@
-// `pintle chart restore`: a request with an ID, or the automatic restore after the loss of all
-// volumes (docs/decisions/0044-chart.md). No data is replaced until all members have stopped, and
-// have read the same state.
+// `pintle chart restore`: a request with an ID, or the automatic restore (see
+// docs/decisions/0044-chart.md). No data is replaced until all members have read the same state.
 #include <unistd.h>
 
 #include <algorithm>

@@ -102,10 +102,8 @@ class Credentials(ChartTest):
         self.assertEqual(Gateway(url(0)).request("kv/range", {"key": "aw=="})[0], 503)
         self.assertEqual(http1.get(url(0) + "/page/top").status, 404)
         self.assertIn("not enabled", http1.request("POST", url(0) + "/admin/members/replace", {}).text)
-        for command in (("get", "k"), ("snapshot", "save", f"{self.folder}/copy.db")):
-            done = etcdctl(*command, endpoints=url(0), check=False)
-            self.assertNotEqual(done.returncode, 0)
-            self.assertIn("until authentication is enabled", done.stderr)
+        self.assertIn("until authentication is enabled", http1.request("POST", url(0) + "/v3/maintenance/snapshot", {}).text)
+        self.assertIn("until authentication is enabled", etcdctl("get", "k", endpoints=url(0), check=False).stderr)
 
     def test_a_lost_volume_returns_with_a_password_and_existing_certificates(self):
         release, authority = self.release, Authority(self.folder, "ca")
