@@ -75,9 +75,9 @@ class ManualTest(unittest.TestCase):
                 self.assertLess(len(entry.names), 5, entry.names)
 
     def test_bash_completes(self) -> None:
-        self.assertEqual(self.complete(""), ["status", "top", "member", "certs", "kubeconfig", "join-command", "web-ui",
-                                             "snapshot", "archive", "history", "undo", "salvage", "inspect", "migrate", "rollback",
-                                             "upgrade", "controllers", "envtest"])
+        self.assertEqual(self.complete(""), ["status", "top", "cluster", "token", "member", "certs", "kubeconfig",
+                                             "join-command", "web-ui", "snapshot", "archive", "history", "undo", "salvage",
+                                             "inspect", "migrate", "rollback", "upgrade", "chart", "controllers", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
