@@ -8,6 +8,7 @@
 #include "base/architecture.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/help.h"
 #include "server/cli/member/procedures.h"
@@ -104,7 +105,12 @@ int RunCommandLine(std::vector<std::string> arguments) {
     if (!has_word()) return PrintText(Overview());
     arguments.emplace_back("--help");
   }
-  if (arguments[0] == "version") return PrintText(VersionText());
+  if (arguments[0] == "version") {
+    if (std::ranges::count(arguments, "--json") == 0) return PrintText(VersionText());
+    EnableReport();
+    Report().update({{"version", kube::BuildCommit()}, {"etcdVersion", etcd::ReportedVersion()}});
+    return PrintReport(absl::OkStatus()).ok() ? 0 : 1;
+  }
   for (size_t words = std::min<size_t>(2, arguments.size()); words > 0; --words) {
     const std::string name = words == 2 ? arguments[0] + " " + arguments[1] : arguments[0];
     for (const Command& command : Commands()) {

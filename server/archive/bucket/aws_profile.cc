@@ -125,8 +125,9 @@ absl::StatusOr<AwsProfile> CheckedAwsProfile(AwsProfile profile, const std::stri
       "chooses among a file's profiles.");
 }
 
-absl::StatusOr<AwsProfile> AwsProfileOfVariables(const std::vector<std::string>& environment) {
-  AwsProfile profile;
+// The variables' credentials replace those of `profile`, whose other settings stay.
+absl::StatusOr<AwsProfile> AwsProfileOfVariables(const std::vector<std::string>& environment,
+                                                 AwsProfile profile = {}) {
   for (const char* name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"})
     profile.settings[AwsSettingName(name)] = {VariableIn(environment, name)};
   // Half a key is a mistake, which a role must not hide.
@@ -161,18 +162,20 @@ std::string FirstVariableIn(const std::vector<std::string>& environment,
 
 absl::StatusOr<AwsProfile> AwsProfile::Read(const std::string& file,
                                             const std::vector<std::string>& environment) {
-  if (file.empty() &&
-      !FirstVariableIn(environment, {"AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"}).empty())
+  if (file.empty() && !VariableIn(environment, "AWS_ACCESS_KEY_ID").empty())
     return AwsProfileOfVariables(environment);
+  const bool has_identity =
+      file.empty() && !VariableIn(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").empty();
   const auto paths = file.empty() ? SharedAwsFiles(environment) : std::vector<std::string>{file};
-  if (paths.empty()) return AwsProfileOfVariables(environment);
   std::string wanted = VariableIn(environment, "AWS_PROFILE");
   AwsProfile profile;
   for (const std::string& path : paths) {
+    if (has_identity && access(path.c_str(), R_OK) != 0) continue;
     PINTLE_ASSIGN_OR_RETURN(AwsSections sections, ReadAwsSections(path));
     if (!file.empty() && wanted.empty() && sections.size() == 1) wanted = sections.begin()->first;
     MergeAwsSection(sections, wanted, profile);
   }
+  if (has_identity || paths.empty()) return AwsProfileOfVariables(environment, std::move(profile));
   return CheckedAwsProfile(
       std::move(profile),
       absl::StrCat("the profile [", wanted.empty() ? "default" : wanted, "] of ", paths.front()));

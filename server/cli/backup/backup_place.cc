@@ -17,6 +17,8 @@ absl::StatusOr<BackupPlace> BackupPlace::Of(const std::string& text, PastOptions
   const bool is_s3 = text.starts_with("s3://");
   if (!is_s3 && text.find("://") != std::string::npos)
     return past.context.UsageError("a backup's URL must begin with s3://");
+  if (!is_s3 && !past.source.credentials_file.empty())
+    return past.context.UsageError("--archive-credentials-file needs an s3:// URL");
   std::string path = is_s3 ? text.substr(0, text.find('?')) : text;
   const std::string query = text.substr(path.size());
   if (is_s3 && std::ranges::count(path, '/') == 2) path += '/';  // only a bucket
@@ -44,23 +46,26 @@ absl::StatusOr<std::string> BackupPlace::Fetch(std::unique_ptr<Scratch>& scratch
   return path;
 }
 
-absl::Status BackupPlace::KeepNewest(size_t count) const {
+absl::Status BackupPlace::CheckNotInterrupted() const {
+  return s3 != nullptr && Interrupted() ? absl::CancelledError("interrupted") : absl::OkStatus();
+}
+
+absl::Status BackupPlace::KeepNewest(size_t count, bool dry_run, const std::string& suffix) const {
   const std::string pattern =
-      "pintle-[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z.db";
+      "pintle-[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z.db" + suffix;
   std::shared_ptr<archive::Bucket> bucket = s3;
   if (bucket == nullptr) bucket = archive::MakeDirectoryBucket(directory, "");
   PINTLE_ASSIGN_OR_RETURN(archive::Listing listing, bucket->List(""));
   std::ranges::sort(listing.files, std::greater(), &archive::Listing::File::name);
-  size_t kept = 1;  // this one, even if the clock was set back
+  size_t kept = 1;
   for (const auto& [other, bytes] : listing.files) {
-    // A run that was killed has left its part.
-    const bool is_part =
-        fnmatch((pattern + ".part").c_str(), other.c_str(), 0) == 0 && other < name;
-    const bool is_backup = fnmatch(pattern.c_str(), other.c_str(), 0) == 0 && other != name;
-    if (!is_part && (!is_backup || ++kept <= count)) continue;
-    PINTLE_RETURN_IF_ERROR(bucket->Remove(other));
-    Report()["deleted"].push_back(directory + other);
-    Say("Deleted " + directory + other);
+    if (fnmatch(pattern.c_str(), other.c_str(), 0) != 0 || other == name) continue;
+    if (++kept <= count || other > name) continue;
+    PINTLE_RETURN_IF_ERROR(CheckNotInterrupted());
+    if (!dry_run) PINTLE_RETURN_IF_ERROR(bucket->Remove(other));
+    if (!dry_run) Report()["changed"] = true;
+    Report()[dry_run ? "wouldDelete" : "deleted"].push_back(directory + other);
+    Say((dry_run ? "Dry run: would delete " : "Deleted ") + directory + other);
   }
   return absl::OkStatus();
 }

@@ -21,8 +21,11 @@ struct BackupPlace {
   // The path of the file, or of a copy of the object in `scratch`. NOT_FOUND: there is no such
   // object.
   absl::StatusOr<std::string> Fetch(std::unique_ptr<Scratch>& scratch) const;
-  // Deletes the oldest time-stamped backups beside this one, so that `count` remain with it.
-  absl::Status KeepNewest(size_t count) const;
+  // Only S3 defers a signal, so that an upload can remove its parts.
+  absl::Status CheckNotInterrupted() const;
+  // Deletes the oldest time-stamped backups, with `suffix`, until `count` remain with this one.
+  // Newer ones count but stay, since an overlapping run relies on its own.
+  absl::Status KeepNewest(size_t count, bool dry_run, const std::string& suffix = "") const;
 
   std::string text;       // the whole path or URL
   std::string directory;  // with a final slash, or empty

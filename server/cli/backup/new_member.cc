@@ -59,6 +59,7 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
 absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
                                                           RestoreRequest& request) {
   if (!request.file.empty() && !IsArchive(request.file)) {
+    PINTLE_RETURN_IF_ERROR(BackupPlace::Of(request.file, options).status());
     if (options.at.empty() && options.source.series.empty()) return nullptr;
     return options.context.UsageError("--at and --series need an archive, not a backup file");
   }
@@ -67,14 +68,16 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
   const absl::StatusOr<std::unique_ptr<Past>> opened = Past::Open(options.source);
   std::unique_ptr<Scratch> scratch;
-  if (absl::IsNotFound(opened.status()) && options.at.empty() &&
-      request.file.starts_with("s3://")) {
-    // The URL may name a backup instead.
+  if (!opened.ok() && options.at.empty() && request.file.starts_with("s3://")) {
+    // The URL may name a backup instead, which needs no permission to list.
     PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(request.file, options));
     const absl::StatusOr<std::string> copy = place.Fetch(scratch);
-    if (!copy.ok()) return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
-    request.file = *copy;
-    return scratch;
+    if (copy.ok()) {
+      request.file = *copy;
+      return scratch;
+    }
+    if (absl::IsNotFound(opened.status()))
+      return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
   }
   // The members that start first would archive a newer state for the others.
   const bool is_fixed =

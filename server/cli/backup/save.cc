@@ -64,23 +64,16 @@ std::string AddressOf(const Client& client) {
   return at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
 }
 
-// When it was taken. nullopt: the member had no leader, so it does not count as a backup.
-absl::StatusOr<std::optional<absl::Time>> TimeOfBackup(Client& client, const BackupPlace& place,
-                                                       absl::Time began) {
-  if (place.s3 != nullptr || place.is_output()) {  // it cannot be read back
-    PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
-    return status.leader() != 0 ? std::optional(began) : std::nullopt;
+// Tells the member when the backup was taken: by its own clock, if the file can be read back.
+absl::Status SendReceipt(Client& client, const BackupPlace& place, absl::Time taken) {
+  if (place.s3 == nullptr && !place.is_output()) {
+    const auto files = storage::MakePosixFileSystem();
+    PINTLE_ASSIGN_OR_RETURN(
+        const auto snapshot,
+        backup::EtcdSnapshot::Open(*files, place.text, backup::HashCheck::kSkipped));
+    PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
+    if (origin) taken = origin->time;  // etcd's has none
   }
-  const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(
-      const auto snapshot,
-      backup::EtcdSnapshot::Open(*files, place.text, backup::HashCheck::kSkipped));
-  PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
-  if (!origin) return began;  // etcd's
-  return origin->had_leader ? std::optional(origin->time) : std::nullopt;
-}
-
-absl::Status SendReceipt(Client& client, absl::Time taken) {
   google::protobuf::Int64Value seconds;
   seconds.set_value(absl::ToUnixSeconds(taken));
   const absl::Status sent =
@@ -89,7 +82,7 @@ absl::Status SendReceipt(Client& client, absl::Time taken) {
   return absl::IsUnimplemented(sent) ? absl::OkStatus() : sent;
 }
 
-absl::StatusOr<std::string> CheckSave(Client& client, const BackupPlace& place) {
+absl::StatusOr<std::string> CheckPlace(const BackupPlace& place) {
   std::string where = place.text;
   if (place.s3 != nullptr) {
     PINTLE_RETURN_IF_ERROR(place.s3->List("").status());
@@ -100,53 +93,65 @@ absl::StatusOr<std::string> CheckSave(Client& client, const BackupPlace& place) 
                             storage::MakePosixFileSystem()->FreeBytes(directory));
     absl::StrAppend(&where, " (", backup::HumanBytes(free), " free)");
   }
+  return where;
+}
+
+absl::Status DescribeSave(Client& client, const std::string& where) {
   // A backup needs no quorum, but this check does.
   if (absl::Status root = CheckIsRoot(client); absl::IsFailedPrecondition(root)) return root;
   PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
-  return absl::StrCat("revision ", status.header().revision(), " of ", AddressOf(client),
-                      ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())),
-                      ", at ", where);
+  Say(absl::StrCat(
+      "Dry run: would save revision ", status.header().revision(), " of ", AddressOf(client),
+      ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())), ", at ", where));
+  return absl::OkStatus();
 }
 
-// `is_final`: set if no other member may be tried after a failure.
-absl::Status Transfer(Client& client, const BackupPlace& place, bool& is_final) {
-  if (place.is_output()) {
-    return ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t, std::string_view bytes) {
-      is_final = true;
-      return WriteAndFlush(ReserveOutput(), bytes);
-    });
-  }
-  if (place.s3 == nullptr) return DownloadSnapshot(client, place.text, TerminalProgress());
-  return place.s3->PutInParts(place.name, [&](SnapshotWriter write) {
-    return ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t at, std::string_view bytes) {
-      is_final = Interrupted();  // a signal must not leave the parts behind
-      return is_final ? absl::CancelledError("interrupted") : write(at, bytes);
-    });
-  });
+// `may_retry`: set if the member has failed, not the place, and another can begin anew.
+absl::Status Transfer(Client& client, const BackupPlace& place, bool& may_retry) {
+  const auto produce = [&](SnapshotWriter write) {
+    std::optional<absl::Status> written;
+    const absl::Status received =
+        ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t at, std::string_view bytes) {
+          written = place.CheckNotInterrupted();
+          if (written->ok()) written = write(at, bytes);
+          return *written;
+        });
+    may_retry = !received.ok() && (!written || (written->ok() && !place.is_output()));
+    // The last step can take effect although it fails, as when S3's response is lost.
+    if (received.ok()) Report()["changed"] = true;
+    return written && !written->ok() ? *written : received;
+  };
+  if (place.s3 != nullptr) return place.s3->PutInParts(place.name, produce);
+  if (!place.is_output()) return WriteSnapshotFile(place.text, produce);
+  return produce(
+      [](uint64_t, std::string_view bytes) { return WriteAndFlush(ReserveOutput(), bytes); });
 }
 
 absl::Status SaveFrom(Client& client, const BackupPlace& place, size_t keep, RunOptions options,
-                      bool& is_final) {
-  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
-  if (stale && !options.accepts_loss && !place.is_output() && !place.is_stamped)
-    PINTLE_RETURN_IF_ERROR(CheckReplacesNoNewerBackup(client, place));
-  if (options.dry_run) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string description, CheckSave(client, place));
-    Say("Dry run: would save " + description);
-    return absl::OkStatus();
-  }
+                      bool& may_retry) {
   const absl::Time began = absl::Now();
-  PINTLE_RETURN_IF_ERROR(Transfer(client, place, is_final));
-  is_final = true;
-  Report().update({{"changed", true}, {"file", place.text}, {"deleted", nlohmann::json::array()}});
-  Say("Snapshot saved at " + place.text);
+  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
+  if (stale && !options.accepts_loss && !place.is_output() && !place.is_stamped) {
+    const absl::Status checked = CheckReplacesNoNewerBackup(client, place);
+    may_retry = !checked.ok();
+    PINTLE_RETURN_IF_ERROR(checked);
+  }
+  if (options.dry_run) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string where, CheckPlace(place));
+    const absl::Status described = DescribeSave(client, where);
+    may_retry = !described.ok();
+    PINTLE_RETURN_IF_ERROR(described);
+  } else {
+    PINTLE_RETURN_IF_ERROR(Transfer(client, place, may_retry));
+    Report()["file"] = place.text;
+    Say("Snapshot saved at " + place.text);
+    PINTLE_RETURN_IF_ERROR(place.CheckNotInterrupted());
+    if (const auto sent = stale ? absl::OkStatus() : SendReceipt(client, place, began); !sent.ok())
+      Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
+  }
   if (stale) Warn(*stale);
-  const absl::StatusOr<std::optional<absl::Time>> taken = TimeOfBackup(client, place, began);
-  const bool counts = taken.ok() && taken->has_value();
-  if (const absl::Status sent = counts ? SendReceipt(client, **taken) : taken.status(); !sent.ok())
-    Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
-  if (keep > 0 && !counts) Warn("no older backup was deleted, since this one may be outdated");
-  return keep > 0 && counts ? place.KeepNewest(keep) : absl::OkStatus();
+  if (stale && keep > 0) Warn("no older backup was deleted, since this one may be outdated");
+  return stale || keep == 0 ? absl::OkStatus() : place.KeepNewest(keep, options.dry_run);
 }
 
 }  // namespace
@@ -187,10 +192,16 @@ absl::Status SaveBackup(std::vector<std::shared_ptr<Client>> clients, const Back
                         size_t keep, RunOptions options) {
   if (clients.size() > 1)
     std::ranges::stable_partition(clients, [](auto& each) { return !WhyBackupMayBeStale(*each); });
+  Report()["deleted"] = nlohmann::json::array();
+  // The part that a killed run has left may take the space that this one needs.
+  if (keep > 0 && place.s3 == nullptr) {
+    if (const absl::Status freed = place.KeepNewest(1, options.dry_run, ".part"); !freed.ok())
+      Warn(std::string(freed.message()));
+  }
   for (size_t i = 0;; ++i) {
-    bool is_final = false;
-    absl::Status saved = SaveFrom(*clients[i], place, keep, options, is_final);
-    if (saved.ok() || is_final || i + 1 == clients.size()) return saved;
+    bool may_retry = false;
+    absl::Status saved = SaveFrom(*clients[i], place, keep, options, may_retry);
+    if (!may_retry || i + 1 == clients.size() || !place.CheckNotInterrupted().ok()) return saved;
     Warn(absl::StrCat(AddressOf(*clients[i]), ": ", saved.message()));
   }
 }

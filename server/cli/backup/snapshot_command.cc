@@ -318,7 +318,7 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   const auto files = storage::MakePosixFileSystem();
   const backup::Progress progress = TerminalProgress();
   std::unique_ptr<Scratch> scratch;
-  if (file.starts_with("s3://")) {
+  if (file.starts_with("s3://") || !past.source.credentials_file.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
     PINTLE_ASSIGN_OR_RETURN(file, place.Fetch(scratch));
   }

@@ -1,5 +1,6 @@
 #include "server/cli/client/connector.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "base/system_cas.h"
 #include "net/tls/expiring_clients.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/config/api_urls.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
@@ -20,6 +22,12 @@ net::TlsOptions ForDialing(const net::TlsOptions& own, bool self_signed) {
           .key_file = separate ? own.client_key_file : own.key_file,
           .trusted_ca_file = own.trusted_ca_file,
           .verify_server = !self_signed || !own.cert_file.empty()};
+}
+
+bool LeadsToThisMachine(const net::Endpoint& at) {
+  Url url;
+  url.host = at.host;
+  return !at.socket_path.empty() || IsLoopback(url) || at.host == "0.0.0.0" || at.host == "::";
 }
 
 }  // namespace
@@ -75,6 +83,13 @@ absl::StatusOr<Connector> Connector::ForApi(const keyring::Keyring& keyring,
 absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& url) const {
   PINTLE_ASSIGN_OR_RETURN(std::vector<net::Endpoint> endpoints,
                           net::ParseEndpoints(url, client_tls_));
+  // Whoever listens there would get the token or the password.
+  if (std::ranges::count(given_urls_, url) == 0) {
+    if (needs_tls_ && endpoints.front().tls == nullptr)
+      return absl::FailedPreconditionError("not asked, since it lacks TLS: use --endpoints");
+    if (is_elsewhere_ && LeadsToThisMachine(endpoints.front()))
+      return absl::FailedPreconditionError("not asked, since it is local: use --endpoints");
+  }
   auto client = std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
   client->set_token(token_);
   return client;
@@ -82,9 +97,15 @@ absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& ur
 
 void Connector::UseClientPorts(const std::vector<std::string>& urls) {
   peer_tls_ = nullptr;
-  for (size_t i = 0; credentials_ && token_.empty() && i < urls.size(); ++i) {
-    const auto client = Connect(urls[i]);
-    if (client.ok() && (*client)->MemberStatus().ok()) token_ = (*client)->token();
+  given_urls_ = urls;
+  is_elsewhere_ = true;
+  for (const std::string& url : urls) {
+    const auto client = Connect(url);
+    if (!client.ok()) continue;
+    if ((*client)->endpoint().tls != nullptr) needs_tls_ = true;
+    if (LeadsToThisMachine((*client)->endpoint())) is_elsewhere_ = false;
+    if (credentials_ && token_.empty() && (*client)->MemberStatus().ok())
+      token_ = (*client)->token();
   }
 }
 

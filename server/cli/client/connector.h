@@ -35,7 +35,8 @@ class Connector {
 
   absl::StatusOr<std::shared_ptr<Client>> Connect(const std::string& url) const;
   // Drops peer_tls(), so that a survey uses the client ports. Logs in at one of `urls` if that is
-  // needed, since a learner takes only a token.
+  // needed, since a learner takes only a token. From then on, Connect rejects another URL
+  // that lacks TLS if one of `urls` has it, or that is local if none of them is.
   void UseClientPorts(const std::vector<std::string>& urls);
   // ForMember only.
   const std::shared_ptr<net::TlsPolicy>& peer_tls() const { return peer_tls_; }
@@ -53,6 +54,9 @@ class Connector {
   net::ClientTlsFlags client_tls_;
   std::optional<Credentials> credentials_;
   std::string token_;
+  std::vector<std::string> given_urls_;
+  bool needs_tls_ = false;
+  bool is_elsewhere_ = false;
 };
 
 // Where a client on this machine reaches the member.

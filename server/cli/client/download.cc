@@ -46,19 +46,25 @@ absl::Status ReceiveSnapshot(Client& client, const backup::Progress& progress,
                    " bytes) has a wrong or missing SHA-256 checksum: try again"));
 }
 
-absl::Status DownloadSnapshot(Client& client, const std::string& path,
-                              const backup::Progress& progress) {
+absl::Status WriteSnapshotFile(const std::string& path,
+                               absl::FunctionRef<absl::Status(SnapshotWriter)> produce) {
   // The disk is often a member's, whose log would wait while the kernel writes gigabytes at once.
   constexpr uint64_t kMaxDirtyBytes = uint64_t{256} << 10;
   uint64_t written_out = 0;
   return backup::WriteWholeFile(*storage::MakePosixFileSystem(), path, [&](storage::File& file) {
-    return ReceiveSnapshot(client, progress, [&](uint64_t offset, std::string_view piece) {
+    return produce([&](uint64_t offset, std::string_view piece) {
       PINTLE_RETURN_IF_ERROR(file.WriteAt(offset, std::span(&piece, 1)));
       if (offset + piece.size() - written_out < kMaxDirtyBytes) return absl::OkStatus();
       const uint64_t from = std::exchange(written_out, offset + piece.size());
       return file.WriteOut(from, written_out - from);
     });
   });
+}
+
+absl::Status DownloadSnapshot(Client& client, const std::string& path,
+                              const backup::Progress& progress) {
+  return WriteSnapshotFile(
+      path, [&](SnapshotWriter write) { return ReceiveSnapshot(client, progress, write); });
 }
 
 }  // namespace pintle::server::cli

@@ -17,6 +17,8 @@ absl::Status ReceiveSnapshot(Client& client, const backup::Progress& progress,
 
 // Writes "<path>.part", which gets its name once its SHA-256 is right and it is synced, and is
 // removed after an error. The member does not count it as a backup (etcd/cluster/backup_receipt.h).
+absl::Status WriteSnapshotFile(const std::string& path,
+                               absl::FunctionRef<absl::Status(SnapshotWriter)> produce);
 absl::Status DownloadSnapshot(Client& client, const std::string& path,
                               const backup::Progress& progress);
 

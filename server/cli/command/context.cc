@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 
@@ -126,6 +127,16 @@ absl::Status Context::RunProcedure(const Planner& planner) const {
 absl::Status Context::RunOnProcess(const Planner& planner) const {
   PINTLE_ASSIGN_OR_RETURN(MemberProcess process, FindProcess());
   return PlanAndExecute(InstallationOf(std::move(process)), *this, planner);
+}
+
+CLI::Validator Decimal() {
+  const auto rewrite = [](std::string& text) -> std::string {
+    int64_t number = 0;
+    if (!absl::SimpleAtoi(text, &number)) return text + " is not a decimal number";
+    text = std::to_string(number);
+    return "";
+  };
+  return CLI::Validator(rewrite, "");
 }
 
 CLI::Validator NotEmpty() {

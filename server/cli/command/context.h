@@ -63,11 +63,16 @@ struct Context {
 
 using CommandFunction = absl::Status(CLI::App& app, Context& context);
 
+// CLI11 would read 010 as octal.
+CLI::Validator Decimal();
+
 // `usage`: the names and what help calls the value, as in "-n,--namespace NAME".
 template <typename T>
 CLI::Option* AddOption(CLI::App& app, const std::string& usage, T& value, const std::string& help) {
   const size_t space = usage.find(' ');
-  return app.add_option(usage.substr(0, space), value, help)->type_name(usage.substr(space + 1));
+  CLI::Option* const option = app.add_option(usage.substr(0, space), value, help);
+  if (std::is_integral_v<T> && !std::is_same_v<T, bool>) option->transform(Decimal());
+  return option->type_name(usage.substr(space + 1));
 }
 
 // Rejects an empty value: an unset shell variable must not select this machine's member.

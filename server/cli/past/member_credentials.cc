@@ -53,11 +53,11 @@ std::optional<MemberEnvironment> EnvironmentOfMember(const Installation& member)
   return found;
 }
 
-// It says how to reach the bucket.
+// It says how to reach the bucket, apart from the endpoint.
 bool IsAwsAddressVariable(const std::string& variable) {
   return absl::EndsWithIgnoreCase(variable.substr(0, variable.find('=')), "_proxy") ||
-         variable.starts_with("AWS_ENDPOINT_URL") || variable.starts_with("AWS_REGION=") ||
-         variable.starts_with("AWS_DEFAULT_REGION=") || variable.starts_with("AWS_CA_BUNDLE=");
+         variable.starts_with("AWS_REGION=") || variable.starts_with("AWS_DEFAULT_REGION=") ||
+         variable.starts_with("AWS_CA_BUNDLE=");
 }
 
 bool NamesAwsCredentials(const std::vector<std::string>& variables) {
@@ -86,7 +86,8 @@ void AddMemberCredentials(const Installation& member, bool is_own, PastSource& s
   // A new machine's member may have none yet.
   const bool has_settings = !member.config.archive.credentials_file.empty() ||
                             archive::AwsProfile::Read("", own->variables).ok();
-  if (has_settings && !has_flag && (is_own || !NamesAwsCredentials(shell))) {
+  const bool uses_own = has_settings && !has_flag && (is_own || !NamesAwsCredentials(shell));
+  if (uses_own) {
     source.environment = own->variables;
     source.settings_owner = own->user;
   }
@@ -94,9 +95,19 @@ void AddMemberCredentials(const Installation& member, bool is_own, PastSource& s
   if (const std::string profile = archive::VariableIn(own->variables, "AWS_PROFILE");
       has_flag && !profile.empty() && archive::VariableIn(shell, "AWS_PROFILE").empty())
     source.environment.push_back("AWS_PROFILE=" + profile);
-  std::erase_if(source.environment, IsAwsAddressVariable);
+  // A token goes only to the STS of whoever supplied it. AWS_ENDPOINT_URL names both services.
+  const auto add_endpoint = [&](const std::vector<std::string>& variables, const char* name) {
+    const std::string url = archive::FirstVariableIn(variables, {name, "AWS_ENDPOINT_URL"});
+    if (!url.empty()) source.environment.push_back(absl::StrCat(name, "=", url));
+  };
+  std::erase_if(source.environment, [](const std::string& each) {
+    return IsAwsAddressVariable(each) || each.starts_with("AWS_ENDPOINT_URL");
+  });
+  add_endpoint(uses_own || (!has_flag && !file.empty()) ? own->variables : shell,
+               "AWS_ENDPOINT_URL_STS");
   const auto add_address = [&](const std::vector<std::string>& variables) {
     std::ranges::copy_if(variables, std::back_inserter(source.environment), IsAwsAddressVariable);
+    add_endpoint(variables, "AWS_ENDPOINT_URL_S3");
   };
   if (is_own && !has_settings) add_address(shell);
   add_address(own->variables);

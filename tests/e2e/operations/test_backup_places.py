@@ -3,11 +3,13 @@
 import json
 import os
 import subprocess
+import threading
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from tests.e2e.undo.fake_sts import FakeSts
-from tests.e2e.undo.faulty_s3 import CUT, FaultyS3
+from tests.e2e.undo.faulty_s3 import CUT, FaultyS3, Handler
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
@@ -73,14 +75,57 @@ class PlacesTest(unittest.TestCase):
         others = ["mine.db", "pintle-1.db", "pintle-29990101T000000Z.db.copy"]
         for name in [*OLD, *others, OLD[0] + ".part"]:
             (directory / name).touch()
-        self.assertEqual(self.save("backups/", "--keep=1", endpoints=CLOSED, check=False).returncode, 1)
-        self.save("backups/", "--keep=1", "--dry-run")
-        for wrong in (["backups/", "--keep=0"], ["backups/x.db", "--keep=1"], ["-", "--keep=1"], ["gs://b/x"]):
+        planned = json.loads(self.save("backups/", "--keep=2", "--dry-run", "--json").stdout)
+        self.assertEqual(planned["wouldDelete"], [f"backups/{name}" for name in (OLD[0] + ".part", OLD[1], OLD[0])])
+        self.assertFalse(planned["changed"])
+        for wrong in (["backups/", "--keep=0"], ["backups/", "--keep=0x1"], ["backups/x.db", "--keep=1"], ["-", "--keep=1"],
+                      ["gs://b/x"]):
             self.assertEqual(self.save(*wrong, check=False).returncode, 2, wrong)
         self.assertEqual(len(os.listdir(directory)), 7)
+        self.assertEqual(self.save("backups/", "--keep=1", endpoints=CLOSED, check=False).returncode, 1)
+        self.assertEqual(set(os.listdir(directory)), {*others, *OLD})  # the part goes first
         report = json.loads(self.save("backups/", "--keep=2", "--json").stdout)
         self.assertEqual(set(os.listdir(directory)), {*others, OLD[-1], os.path.basename(report["file"])})
-        self.assertEqual(len(report["deleted"]), 3)
+        self.assertEqual(len(report["deleted"]), 2)
+
+    def test_newer_backups_count_but_stay(self):
+        self.member.start()
+        newer = [f"pintle-299{year}0101T000000Z.db" for year in range(8)]
+        for keep, left in (("010", OLD[-1:]), ("1", [])):
+            self.s3.files = dict.fromkeys([*OLD, *newer], b"")
+            report = json.loads(self.save(self.s3.url, f"--keep={keep}", "--json").stdout)
+            self.assertEqual(set(self.s3.files), {*left, *newer, report["file"].split("?")[0].split("/")[-1]})
+
+    def test_a_learner_deletes_nothing_and_sends_no_receipt(self):
+        learner = Member(self.folder, "learner")
+        self.addCleanup(learner.stop)
+        self.member.start().etcdctl("member", "add", "learner", "--learner", f"--peer-urls={learner.peer_url}")
+        learner.start("--initial-cluster-state=existing", wait=False,
+                      initial_cluster=f"{self.member.name}={self.member.peer_url},learner={learner.peer_url}")
+        command = ("status", f"--endpoints={self.member.client_url}")
+        wait_for("the learner", lambda: "The cluster is healthy." in pintle(*command, check=False).stdout)
+        self.s3.files[OLD[0]] = b""
+        Path(self.folder, OLD[0]).touch()
+        for place in (self.s3.url, "./"):
+            self.assertIn("no older backup was deleted", self.save(place, "--keep=1", endpoints=learner.client_url).stderr)
+        self.assertIn(OLD[0], set(self.s3.files) & set(os.listdir(self.folder)))
+        self.assertIsNone(self.status()["lastBackupAgeSeconds"])
+
+    def test_an_error_of_the_place_is_not_the_members(self):
+        self.member.start()
+        self.s3.faults.update(PUT=[(403, "AccessDenied")] * 9, GET=[(403, "AccessDenied")] * 9)
+        for place in ([self.url("x.db")], [self.url("x.db"), "--dry-run"], ["/dev/null/x.db"]):
+            failed = self.save(*place, "--json", endpoints=",".join(2 * [self.member.client_url]), check=False)
+            self.assertEqual((failed.returncode, json.loads(failed.stdout)["warnings"]), (1, []))
+
+    def test_a_credentials_file_needs_s3(self):
+        for command in (["save", f"--endpoints={CLOSED}"], ["status"], ["restore", "--data-dir=new"]):
+            done = pintle("snapshot", *command, "x.db", "--archive-credentials-file=absent", cwd=self.folder, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("needs an s3:// URL", done.stderr)
+
+    def test_the_version_in_json(self):
+        self.assertIn(f"Pintle Version: {json.loads(pintle('version', '--json').stdout)['version']}\n", pintle("version").stdout)
 
     def test_a_member_without_a_leader_comes_last_and_deletes_nothing(self):
         cluster = EtcdCluster(self.folder, 2)
@@ -133,6 +178,36 @@ class PlacesTest(unittest.TestCase):
             self.assertEqual(saver.wait(DEADLINE), 1)
         self.assertEqual((self.s3.files, self.s3.uploads), ({}, {}))
 
+    def test_a_signal_during_the_last_request_deletes_nothing(self):
+        def hold(handler):
+            arrived.set()
+            signalled.wait(DEADLINE)
+            handler.serve()
+
+        self.member.start()
+        self.s3.files[OLD[0]] = b""
+        arrived, signalled = threading.Event(), threading.Event()
+        command = [BINARY, "snapshot", "save", self.s3.url, "--keep=1", f"--endpoints={self.member.client_url}"]
+        with mock.patch.object(Handler, "do_PUT", hold), subprocess.Popen(command, env=self.env) as saver:
+            self.assertTrue(arrived.wait(DEADLINE))
+            saver.terminate()
+            signalled.set()
+            self.assertEqual(saver.wait(DEADLINE), 1)
+        self.assertIn(OLD[0], self.s3.files)
+
+    def test_a_lost_confirmation_counts_as_a_change(self):
+        def lose(handler):
+            if "uploadId" in handler.path and self.s3.uploads:
+                handler.respond = lambda *_: None
+            handler.serve()
+
+        self.member.start()
+        self.fill(34)
+        self.s3.faults.update(POST=[None, None, (404, "NoSuchUpload")], DELETE=[(404, "NoSuchUpload")])
+        with mock.patch.object(Handler, "do_POST", lose):
+            self.assertTrue(json.loads(self.save(self.url("x.db"), "--json", check=False).stdout)["changed"])
+        self.assertIn("x.db", self.s3.files)
+
     def test_an_object_is_restored_like_a_file(self):
         def restore(key):
             return pintle("snapshot", "restore", self.url(key), f"--data-dir={self.folder}/new", env=self.env, check=False)
@@ -142,7 +217,9 @@ class PlacesTest(unittest.TestCase):
         self.assertIn("there is no archive", restore("a/absent.db").stderr)
         self.s3.files["a/cut.db"] = self.s3.files["a/x.snap"][:-4096]
         self.assertEqual(restore("a/cut.db").returncode, 1)
-        self.assertIn("revision 2,", restore("a/x.snap").stdout)
+        with mock.patch.object(Handler, "do_GET", lambda handler: handler.serve() if "list-type" not in handler.path
+                               else handler.respond(403, b"<Error><Code>AccessDenied</Code></Error>")):
+            self.assertIn("revision 2,", restore("a/x.snap").stdout)
         self.assertEqual([name for name in os.listdir(self.folder) if name.startswith("pintle-past")], [])
 
     def use_web_identity(self):
@@ -172,6 +249,25 @@ class PlacesTest(unittest.TestCase):
         self.assertIn("no role ARN", self.save(self.url("x.db"), check=False).stderr)
         self.env.update(AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret", AWS_SESSION_TOKEN="session")
         self.save(self.url("x.db"))
+
+    def test_a_web_identity_keeps_the_profiles_parameters(self):
+        self.member.start()
+        self.use_web_identity()
+        self.s3.region = "eu-west-1"
+        Path(self.folder, "config").write_text("[default]\nregion = eu-west-1\n")
+        self.env["AWS_CONFIG_FILE"] = f"{self.folder}/config"
+        self.save(self.url("x.db"))
+        self.assertIn("/eu-west-1/", self.s3.requests[0][1]["authorization"])
+        self.env["AWS_CONFIG_FILE"] = f"{self.folder}/absent"
+        self.save(self.url("x.db"))
+
+    def test_the_shells_token_goes_to_the_shells_sts(self):
+        theirs = FakeSts(self.addCleanup)
+        self.member.start(env={**self.env, "AWS_ENDPOINT_URL_STS": theirs.url})
+        self.use_web_identity()
+        self.env["AWS_ENDPOINT_URL"] = self.env.pop("AWS_ENDPOINT_URL_STS")
+        pintle("snapshot", "save", self.url("x.db"), "--data-dir", self.member.data_dir, env=self.env)
+        self.assertEqual(theirs.forms, [])
 
     def test_a_profile_names_a_web_identity_that_root_reads_as_the_owner(self):
         self.member.start()

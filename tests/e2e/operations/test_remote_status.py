@@ -1,9 +1,11 @@
 """`pintle status --endpoints`, with nothing but a client certificate; and its warnings of expiring client certificates."""
 
 import json
+import socket
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from tests.lib import etcd, pki
+from tests.lib import etcd, machines, pki
 from tests.lib.api import Api
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
@@ -64,6 +66,18 @@ class RemoteStatusTest(unittest.TestCase):
         self.assertTrue(self.remote("--user=root:secret")["healthy"])
         self.assertTrue(self.remote(stem=self.issue("root"))["healthy"])
 
+    def test_tls_is_not_left_for_an_advertised_url(self):
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            url = f"http://127.0.0.1:{listener.getsockname()[1]}"
+            member = self.cluster.members[0]
+            member.stop()
+            member.arguments = [*member.arguments, f"--advertise-client-urls={url}"]
+            member.start()
+            wait_for("the new URL", lambda: any(each["clientURLs"] == [url] for each in self.remote()["members"]))
+            self.assertIn("lacks TLS", json.dumps(self.remote(endpoints=self.cluster.client_url(1))))
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
+
     def test_a_learner_is_asked_with_the_token_of_a_voter(self):
         learner = Member(self.folder, "learner")
         voter = Member(self.folder, "voter")
@@ -100,6 +114,25 @@ class RemoteStatusTest(unittest.TestCase):
             use(self.issue(f"many-{i}", days=10))
         self.assertEqual(len(expiring(self.local())), 32 + 1)
         self.assertIn("old-laptop", expiring(self.local()))
+
+
+class OtherMachineTest(unittest.TestCase):
+    @unittest.skipUnless(machines.can_make_them(), "a network namespace needs root")
+    def test_an_advertised_loopback_url_is_not_the_members(self):
+        with ThreadPoolExecutor() as pool:  # only that thread enters the namespace
+            pool.submit(self.ask_in_a_namespace).result()
+
+    def ask_in_a_namespace(self):
+        machines.enter()
+        url = f"http://{machines.NETWORK}254:2379"
+        member = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(member.stop)
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            member.start(f"--listen-client-urls={member.client_url},{url}",
+                         f"--advertise-client-urls=http://127.0.0.1:{listener.getsockname()[1]}")
+            self.assertIn("The cluster is healthy.", pintle("status", f"--endpoints={url}").stdout)
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
 
 
 if __name__ == "__main__":
