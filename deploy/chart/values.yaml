@@ -18,7 +18,8 @@ tls:
   secret: ""             # instead of a keyring: a Secret with ca.crt, tls.crt and tls.key
   issuerRef: {}          # instead of a keyring: cert-manager's issuer. Example: {kind: Issuer, name: store-ca}
   extraNames: []         # more host names and addresses for the certificates, such as a load balancer's
-# Plain HTTP: without a password, every pod that reaches the members can read and change all data.
+# Plain HTTP: every pod that reaches the members can read and change all data. A password does not protect the peer port;
+# networkPolicy does.
 insecure: false
 
 auth:
@@ -46,7 +47,7 @@ archive:
 
 restore:                 # it uses the archive's two Secrets
   automatic: false       # if all volumes are empty, restore the newest state of archive.url
-  id: ""                 # a new ID replaces the cluster's data, once. Without one, only empty volumes are restored.
+  id: ""                 # a new ID replaces the cluster's data, once. Without one, only empty volumes are restored, if bootstrap is true.
   from: ""               # an archive's URL, a backup's (s3://….db), or its path in one of extraVolumeMounts; default with an ID: archive.url
   at: ""                 # for an archive: a revision or an RFC 3339 time, from `pintle archive list`
   series: ""             # if the archive holds several clusters
@@ -92,6 +93,7 @@ resources:               # a member sizes its caches by the memory limit
   limits: {memory: 2Gi}
 affinity: {}             # default: different nodes, if possible
 topologySpreadConstraints: []  # labelSelector defaults to the members
+# Also for backups to S3, which may need a CA or a token.
 extraVolumes: []         # example: [{name: backups, persistentVolumeClaim: {claimName: etcd-backups}}]
 extraVolumeMounts: []    # example: [{name: backups, mountPath: /backups}]
 

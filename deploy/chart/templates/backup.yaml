@@ -47,12 +47,20 @@ spec:
             - {name: keyrings, mountPath: /etc/pintle, readOnly: true}
             {{- end }}
             {{- if $backup.claim }}
-            - {name: backups, mountPath: /backups}
+            - {name: backup-claim, mountPath: /backups}
+            {{- else }}
+            {{- range .Values.extraVolumeMounts | default list }}
+            - {{ toJson . }}
+            {{- end }}
             {{- end }}
           volumes:
           - {name: tmp, emptyDir: {}}
           {{- include "pintle.tlsVolume" . | indent 10 }}
           {{- with $backup.claim }}
-          - {name: backups, persistentVolumeClaim: {claimName: {{ quote . }}}}
+          - {name: backup-claim, persistentVolumeClaim: {claimName: {{ quote . }}}}
+          {{- else }}
+          {{- range $.Values.extraVolumes | default list }}
+          - {{ toJson . }}
+          {{- end }}
           {{- end }}
 {{- end }}

@@ -10,11 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/advice.h"
+#include "base/hash64.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/writer/archiver.h"
+#include "server/backup/status_text.h"
 #include "server/cli/backup/new_member.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
@@ -58,8 +60,7 @@ class PodRestore final : public net::HttpHandler {
         (!IdentityOf(config_) && files->Exists(config_.data_dir + storage::kRestoringPath));
     is_automatic = is_automatic && is_empty && !IsEmptyStartRequested(config_);
     if (!is_asked && !is_automatic) return absl::OkStatus();
-    const auto others = OtherPeerUrls(config_, config_.initial_advertise_peer_urls);
-    survey_ = TakeSurvey(connector_, others, 0).value_or(Survey());
+    survey_ = TakeSurvey(connector_, OtherPodUrls(config_), 0).value_or(Survey());
     if (is_asked) {
       PINTLE_ASSIGN_OR_RETURN(const bool has_run, HasRequestRun());
       if (!has_run) PINTLE_RETURN_IF_ERROR(TryRequested());
@@ -78,7 +79,7 @@ class PodRestore final : public net::HttpHandler {
     const bool others_serve = std::ranges::any_of(survey_.members, Serves);
     PINTLE_RETURN_IF_ERROR(Export(requested_, others_serve ? "trial" : "final"));
     // A StatefulSet replaces the next pod only once this one is ready. It ends with the first.
-    is_ready_ = !has_first_restarted_ && config_.name != config_.initial_cluster[0].name;
+    is_ready_ = config_.name != config_.initial_cluster[0].name;
     if (others_serve) return absl::UnavailableError("waiting for the other members to stop");
     return RestoreIfAllAgree();
   }
@@ -89,12 +90,25 @@ class PodRestore final : public net::HttpHandler {
       if (Serves(report) && RestoreIdOf(report) == config_.restore_id) return true;
     }
     if (!config_.archive.is_enabled()) return false;
-    PINTLE_ASSIGN_OR_RETURN(const auto ends, EndsOfSeries());
-    const uint64_t hash = SettingsIdsOf(config_).back();
-    for (const std::string& path : ends) {
+    PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths, EndsOfSeries());
+    // The series goes on without the hash once the ID has left the values.
+    PINTLE_ASSIGN_OR_RETURN(const auto all, archive::ListSeries(archive_->bucket()));
+    for (const std::string& series : all) {
+      PINTLE_ASSIGN_OR_RETURN(const auto log,
+                              archive::ListLogDirectories(archive_->bucket(), series));
+      if (log.empty()) continue;
+      PINTLE_ASSIGN_OR_RETURN(const auto oldest,
+                              archive::ListSegments(archive_->bucket(), series, log[0]));
+      if (!oldest.files.empty()) paths.push_back(archive::PathOf(series, oldest.files[0]));
+    }
+    return AnyFileNames(paths, SettingsIdsOf(config_).back());
+  }
+
+  absl::StatusOr<bool> AnyFileNames(const std::vector<std::string>& paths, uint64_t settings_id) {
+    for (const std::string& path : paths) {
       const absl::StatusOr<archive::Contents> file = archive_->Read(path);
       PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(file.status()));
-      if (file.ok() && std::ranges::count(file->origin.settings_ids, hash) > 0) return true;
+      if (file.ok() && std::ranges::count(file->origin.settings_ids, settings_id) > 0) return true;
     }
     return false;
   }
@@ -104,6 +118,14 @@ class PodRestore final : public net::HttpHandler {
     PINTLE_ASSIGN_OR_RETURN(auto ends, EndsOfSeries());
     if (ends.empty()) return absl::OkStatus();  // the founding lists it again
     if (ends != ends_) {
+      if (installation_.keyring && !requested_.context.run.accepts_loss) {
+        PINTLE_ASSIGN_OR_RETURN(const bool fits,
+                                AnyFileNames(ends, base::Hash64(config_.initial_cluster_token, 0)));
+        if (!fits) {
+          return Obstacle("the archive cannot be read, or was written with another keyring",
+                          "Put the previous Secrets back, and delete the pods.");
+        }
+      }
       ends_ = std::move(ends);
       changed_at_ = base::MonotonicNow();
       DropExport();
@@ -114,7 +136,9 @@ class PodRestore final : public net::HttpHandler {
       return absl::UnavailableError("waiting until nobody has written the archive for " +
                                     absl::FormatDuration(quiet));
     }
-    PINTLE_RETURN_IF_ERROR(Export({.context = requested_.context}, "latest"));
+    PastOptions latest{.context = requested_.context};
+    latest.source.allows_unencrypted = requested_.source.allows_unencrypted;
+    PINTLE_RETURN_IF_ERROR(Export(latest, "latest"));
     return RestoreIfAllAgree();
   }
 
@@ -149,13 +173,21 @@ class PodRestore final : public net::HttpHandler {
     DropExport();
     request_.file = request_.name = options.source.from;
     PINTLE_ASSIGN_OR_RETURN(scratch_, ExportForRestore(options, purpose != "latest", request_));
-    PINTLE_RETURN_IF_ERROR(OpenBackup(*storage::MakePosixFileSystem(), request_).status());
+    const auto files = storage::MakePosixFileSystem();
+    PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request_));
+    state_ = request_.name;
+    if (request_.name == options.source.from) {  // a backup, whose name does not tell its content
+      PINTLE_ASSIGN_OR_RETURN(const auto status, backup::StatusOf(*snapshot, request_.progress));
+      absl::StrAppend(&state_, " (revision ", status.revision, ", hash ", status.hash, ")");
+    }
     purpose_ = purpose;
     return absl::OkStatus();
   }
 
   absl::Status RestoreIfAllAgree() {
-    const std::string proposal = absl::StrCat(request_.name, " ", config_.restore_id);
+    const bool accepts_loss = requested_.context.run.accepts_loss;
+    const std::string proposal =
+        absl::StrCat(state_, " ", config_.restore_id, accepts_loss ? ", accepting a loss" : "");
     if (port_ == nullptr) {
       PINTLE_RETURN_IF_ERROR(KeepCertificates(config_));
       PINTLE_ASSIGN_OR_RETURN(const TlsPolicies tls, MakeTlsPolicies(config_));
@@ -168,7 +200,6 @@ class PodRestore final : public net::HttpHandler {
       const MemberReport* report = survey_.FindByUrls(other.peer_urls);
       const bool has_restored = report != nullptr && report->awaits_restore() &&
                                 RestoreIdOf(*report) == config_.restore_id;
-      has_first_restarted_ |= &other != config_.initial_cluster.data();
       if (other.name == config_.name || has_restored) continue;
       Client client(net::EndpointOf(replica::PeerAddressesOf(other.peer_urls).front(),
                                     connector_.peer_tls()));
@@ -183,7 +214,7 @@ class PodRestore final : public net::HttpHandler {
     is_ready_ = false;
     PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanRestore(installation_, connector_, request_));
     plan.notes.clear();  // they are for an operator
-    return Execute(plan, {.confirmed = true, .accepts_loss = requested_.context.run.accepts_loss});
+    return Execute(plan, {.confirmed = true, .accepts_loss = accepts_loss});
   }
 
   const Installation& installation_;
@@ -191,12 +222,12 @@ class PodRestore final : public net::HttpHandler {
   const Connector& connector_;
   const PastOptions& requested_;
   std::atomic<bool> is_ready_ = false;
-  bool has_first_restarted_ = false;
   Survey survey_;
   std::optional<archive::ArchiveFiles> archive_;
   std::vector<std::string> ends_;
   absl::Time changed_at_;
   std::string purpose_;  // of the export; empty: there is none
+  std::string state_;    // what it holds
   RestoreRequest request_{.raises_revision = true, .progress = TerminalProgress()};
   std::unique_ptr<Scratch> scratch_;
   std::unique_ptr<replica::FounderPort> port_;

@@ -14,6 +14,7 @@
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
+#include "server/config/join_record.h"
 #include "server/serve.h"
 #include "server/takeover/layout.h"
 
@@ -43,8 +44,9 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   const auto identity = IdentityOf(config);
   // A restore with another number of pods changes the cluster ID.
   const uint64_t cluster_id = identity ? identity->cluster_id : 0;
-  const absl::StatusOr<Survey> survey =
-      TakeSurvey(connector, OtherPeerUrls(config, urls), is_pod ? 0 : cluster_id);
+  const std::vector<std::string> others =
+      is_pod ? OtherPodUrls(config) : OtherPeerUrls(config, urls);
+  const absl::StatusOr<Survey> survey = TakeSurvey(connector, others, is_pod ? 0 : cluster_id);
   if (!survey.ok() || config.force_new_cluster) return config;
   const bool has_missed_restore = is_pod && HasMissedRestore(config, *survey);
   if (identity && survey->cluster_id != cluster_id && !has_missed_restore) return config;
@@ -66,10 +68,12 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   // Whatever starts the member also provides its files, which may be read-only.
   installation.supervisor = nullptr;
   installation.keyring.reset();
-  PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanJoin(installation, connector,
-                                              {.replaced = config.name, .check_address = false}));
+  PINTLE_ASSIGN_OR_RETURN(
+      Plan plan, PlanJoin(installation, connector,
+                          {.replaced = config.name, .peer_urls = others, .check_address = false}));
   plan.notes.clear();
   PINTLE_RETURN_IF_ERROR(Execute(plan, {.confirmed = true}));
+  PINTLE_RETURN_IF_ERROR(UseJoinRecord(config, std::nullopt));
   return config;
 }
 

@@ -18,18 +18,24 @@
 namespace pintle::server::cli {
 namespace {
 
-// By its peer URL, since a member has no name until it has started. Null: there is none.
-const MemberReport* HighestSurplusMember(const Survey& survey, const Config& config,
-                                         size_t replicas) {
+// By ordinal, for the most replicas that the chart allows.
+std::vector<std::string> PeerUrlsOfPods(const Config& config) {
   constexpr size_t kMaxReplicas = 7;
   const std::string& own = config.initial_advertise_peer_urls.front();
   const size_t name = own.find("//" + config.name + ".");
-  if (name == std::string::npos) return nullptr;
   const size_t end = name + 2 + config.name.size();
-  for (size_t count = kMaxReplicas; count > replicas; --count) {
-    const std::string url =
-        absl::StrCat(own.substr(0, own.rfind('-', end) + 1), count - 1, own.substr(end));
-    if (const MemberReport* found = survey.FindByUrls({url})) return found;
+  std::vector<std::string> urls;
+  for (size_t i = 0; name != std::string::npos && i < kMaxReplicas; ++i)
+    urls.push_back(absl::StrCat(own.substr(0, own.rfind('-', end) + 1), i, own.substr(end)));
+  return urls;
+}
+
+// By its peer URL, since a member has no name until it has started. Null: there is none.
+const MemberReport* HighestSurplusMember(const Survey& survey, const Config& config,
+                                         size_t replicas) {
+  const std::vector<std::string> urls = PeerUrlsOfPods(config);
+  for (size_t count = urls.size(); count > replicas; --count) {
+    if (const MemberReport* found = survey.FindByUrls({urls[count - 1]})) return found;
   }
   return nullptr;
 }
@@ -45,6 +51,16 @@ absl::Status RemoveMemberNow(const Installation& installation, const Connector& 
 }
 
 }  // namespace
+
+std::vector<std::string> OtherPodUrls(const Config& config) {
+  const std::vector<std::string>& own = config.initial_advertise_peer_urls;
+  std::vector<std::string> urls = OtherPeerUrls(config, own);
+  if (IdentityOf(config)) return urls;
+  for (const std::string& url : PeerUrlsOfPods(config)) {
+    if (url != own.front()) urls.push_back(url);
+  }
+  return urls;
+}
 
 std::string VolumeNotePath(const Config& config, const std::string& name) {
   return absl::StrCat(config.data_dir, "/fixtures/chart/", name);

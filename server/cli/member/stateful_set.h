@@ -14,6 +14,10 @@ absl::Status WriteVolumeNote(const Config& config, const std::string& name,
 // Fails if the data was created with another keyring, as after the Secret was lost.
 absl::Status CheckKeyringIsUnchanged(const Installation& installation);
 
+// Where the cluster may be. For an empty volume that is every pod that the StatefulSet can have,
+// since it may just have been shrunk.
+std::vector<std::string> OtherPodUrls(const Config& config);
+
 // Removes the members with an ordinal from `replicas` on, the highest first, and for a minute at
 // most. Each of them first gets time to stop, so that its clients lose no request. If this member
 // is the next, that means returning. Without `is_stopping`, one that responds is left alone.

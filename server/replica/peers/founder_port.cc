@@ -27,6 +27,8 @@ absl::Status FounderPort::Listen() {
 }
 
 std::optional<PeerPage> FounderPort::OnPage(std::string_view path) {
+  // A command's survey must not be logged as an etcd member's request.
+  if (path != kProposalPath && path.starts_with("/page/")) return PeerPage();
   if (path != kProposalPath || proposal_.empty()) return std::nullopt;
   return PeerPage{.headers = "", .body = proposal_};
 }

@@ -5,6 +5,7 @@ Exit status 77: it cannot create namespaces, or has no conda."""
 import json
 import os
 import shutil
+import signal
 import sys
 import tempfile
 import unittest
@@ -14,6 +15,7 @@ from tests.e2e.operations import chart_pods
 from tests.lib import http1, machines
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import Gateway, encoded, etcdctl
+from tests.lib.member import is_ready
 from tests.lib.pki import Authority, client_tls
 from tests.lib.processes import BINARY, Process, main, pintle, temporary_directory
 from tests.upstream.nodes.real_nodes import conda
@@ -139,6 +141,16 @@ class Scaling(ChartTest):
         self.release.start(2)
         wait_for("three members", lambda: len(self.members()) == 3)
 
+    def test_an_empty_pod_founds_nothing_beside_those_that_are_being_removed(self):
+        release = self.release
+        release.roll_out(insecure=True)
+        Gateway(url(0)).put("k", "v")
+        release.lose_volumes(0)
+        release.apply(insecure=True, replicas=1)
+        release.start(0)
+        release.wait_ready(0)
+        self.assert_all_have(k=b"v")
+
 
 class Restores(ChartTest):
     def setUp(self):
@@ -181,6 +193,52 @@ class Restores(ChartTest):
         release.lose_volumes(0, 1, 2)
         release.start(0, 1, 2)
         release.wait_for_log(0, "waiting to found a cluster")
+
+    def test_the_archive_remembers_a_request_that_has_left_the_values(self):
+        release = self.release
+        release.roll_out(**self.values)
+        first = {"id": "a", "at": self.put_archived("old")}
+        release.roll_out(**self.values, restore=first)
+        self.put_archived("restored")
+        release.roll_out(**self.values)
+        self.put_archived("new")
+        for i in range(3):
+            shutil.rmtree(f"{self.folder}/store-{i}/data/fixtures/chart")
+        release.roll_out(**self.values, restore=first)
+        self.assert_all_have(k=b"new")
+
+    def test_pods_that_read_different_backups_restore_nothing(self):
+        release, path = self.release, f"{self.folder}/backup.db"
+        release.roll_out(insecure=True)
+        for name in ("backup.db", "later.db"):
+            Gateway(url(0)).put("k", name)
+            etcdctl("snapshot", "save", f"{self.folder}/{name}", endpoints=url(0))
+        release.kill(0, 1, 2)
+        release.apply(insecure=True, restore={"id": 1, "from": path})
+        release.start(0)
+        release.wait_for_log(0, "waiting for store-1 to agree")
+        release.pods[0].child.send_signal(signal.SIGSTOP)
+        os.replace(f"{self.folder}/later.db", path)
+        release.start(1, 2)
+        release.wait_for_log(1, "waiting for store-0 to agree")
+        release.pods[0].child.send_signal(signal.SIGCONT)
+        wait_for("the disagreement", lambda: any("would restore" in pod.log() for pod in release.pods.values()))
+        wait_for("the restore", lambda: all("put the restored data in place" in pod.log() for pod in release.pods.values()))
+        wait_for("a quorum", lambda: is_ready(url(0)))
+        self.assertEqual(Gateway(url(0)).get("k"), b"later.db")
+
+    def test_an_automatic_restore_needs_the_archives_keyring(self):
+        release, values = self.release, {"replicas": 1, "archive": {"url": str(self.archive)}, "restore": {"automatic": True}}
+        release.apply(**values)
+        release.run_keyring_job()
+        release.roll_out(**values)
+        wait_for("the archive", lambda: pintle("archive", "export", f"--from={self.archive}", f"{self.folder}/out.db",
+                                               check=False).returncode == 0)
+        release.lose_volumes(0)
+        release.kubectl("delete", "secret", "store-keyrings")
+        release.run_keyring_job()
+        release.start(0)
+        release.wait_for_log(0, "written with another keyring")
 
     def test_a_volume_from_before_a_restore_joins(self):
         release = self.release
