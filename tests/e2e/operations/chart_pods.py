@@ -191,3 +191,4 @@ class Release:
                 each.result()
         for i in wanted:  # one that is about to restore is ready, but has no other check
             wait_for(f"store-{i} to serve", lambda i=i: self.pods[i].is_ready("readyz/serializable_read"))
+        self.wait_ready(*wanted)
