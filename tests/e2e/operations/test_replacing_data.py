@@ -62,9 +62,10 @@ WITHOUT_ROW = {
                             "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
                             "upgrade check, upgrade hold, upgrade finish",
     "they replace only single files": "member remove, member move, member resume, member recover, member start-empty, envtest",
-    "they change only the store": "token generate, token create, token list, token revoke",
+    "they change only the store": "token generate, token create, token list, token revoke, chart keyring, chart stop",
     "test_cluster_setup.py kills them": "cluster create, cluster join",
     "it runs `member replace`": "member run",
+    "it runs `snapshot restore`": "chart restore",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
 # The old state, a command, and its error.
 REFUSALS = [
