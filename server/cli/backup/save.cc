@@ -191,7 +191,8 @@ bool ListsClusterOf(const Installation& member, const Connector& connector,
 absl::Status SaveBackup(std::vector<std::shared_ptr<Client>> clients, const BackupPlace& place,
                         size_t keep, RunOptions options) {
   if (clients.size() > 1)
-    std::ranges::stable_partition(clients, [](auto& each) { return !WhyBackupMayBeStale(*each); });
+    std::stable_partition(clients.begin(), clients.end(),
+                          [](auto& each) { return !WhyBackupMayBeStale(*each); });
   Report()["deleted"] = nlohmann::json::array();
   // The part that a killed run has left may take the space that this one needs.
   if (keep > 0 && place.s3 == nullptr) {

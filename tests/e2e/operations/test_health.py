@@ -242,7 +242,6 @@ class Machines(HostsTest):
         moved.process.start()
         moved.wait_for_members("m1")
         moved.etcdctl(ROOT_USER, *update.split())
-        moved.pintle("member", "sync")
         wait_for("health", lambda: HEALTHY in moved.pintle("status", ROOT_USER, status=None))
         self.assertEqual(moved.value(), "first")
 

@@ -48,7 +48,7 @@ class ManualTest(unittest.TestCase):
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
             "pintle-join-command": [["join-command"]], "pintle-web-ui": [["web-ui"]], "pintle-rollback": [["rollback"]],
             "pintle-migrate": [["migrate"]], "pintle-status": [["status"]],
-            "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "sync", "recover")],
+            "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "move", "recover")],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]], "pintle-salvage": [["salvage"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
