@@ -5,7 +5,8 @@ set(pintle_test_seconds
   e2e_encryption=20 e2e_undo_deletion=20 e2e_envtest=20 e2e_tls=20 raft_test=20 storage_test=20 watch_test=20
   # .ci/run
   e2e_replacing_data=150
-  clang_tidy_of_new_files=500 e2e_disk_space=150 e2e_live_migration=140 kube_test=130 replica_test=120 upgrade_data=110
+  clang_tidy_of_new_files=500 e2e_chart_pods=420
+  e2e_disk_space=150 e2e_live_migration=140 kube_test=130 replica_test=120 upgrade_data=110
   e2e_archive_series=105 e2e_isolation=100 e2e_etcdctl_commands=95 oracle_quick=95 e2e_archive=85 e2e_faults_storage=85
   e2e_faults_snapshots=75 e2e_migration_proofs=60 e2e_plaintext_removal=60 e2e_archive_s3=55 e2e_timelines=55
   e2e_faults_behind=50 e2e_faults_network=50 e2e_three_machines=45 e2e_watch_history=45 lint_python=45 e2e_faults_process=40

@@ -116,7 +116,11 @@ class Credentials(ChartTest):
         os.mkdir(f"{self.folder}/backups")
         release.roll_out(tls={"secret": "tls"}, auth={"rootPasswordSecret": "root"}, backup={"schedule": "@daily", "claim": "c"})
         tls = client_tls(ca=authority.ca)
-        wait_for("a login", lambda: self.log_in("secret", 0, "https", tls)).put("k", "v")
+
+        def logs_in_and_writes():  # each pod may set the password once, which ends the sessions
+            root = self.log_in("secret", 0, "https", tls)
+            return root and root.request("kv/put", {"key": encoded("k"), "value": encoded("v")})[0] == 200
+        wait_for("a write", logs_in_and_writes)
         release.lose_volumes(1)
         release.start(1)
         release.wait_ready(1)
