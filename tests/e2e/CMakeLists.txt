@@ -47,6 +47,8 @@ foreach(file ${files})
 endforeach()
 # Their subjects are the election timeout, and a user's share of a core.
 set_tests_properties(e2e_failover e2e_heavy_users PROPERTIES RUN_SERIAL TRUE)
+# It watches an archive for 100 s, twice.
+set_tests_properties(e2e_chart_pods PROPERTIES TIMEOUT 1800)
 
 pintle_process_test(watch_history_rounds LABELS watch NEEDS ${needs} ${more_needs} TIMEOUT 1800
   COMMAND env PINTLE_ROUNDS=5 ${PINTLE_PYTHON} ${here}/faults/test_watch_history.py)
