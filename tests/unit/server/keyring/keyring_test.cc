@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "net/tls/tls_policy.h"
 #include "server/config/config.h"
+#include "server/keyring/join_token.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
 
@@ -55,6 +56,23 @@ TEST_F(KeyringTest, IsReadAsItWasWritten) {
   EXPECT_EQ(read->current.kubernetes_authority.key,
             keyrings->back().current.kubernetes_authority.key);
   EXPECT_NE(read->current.kubernetes_authority.key, read->current.etcd_authority.key);
+}
+
+TEST_F(KeyringTest, StaysSharedAndKeepsItsTokensDuringARotation) {
+  const Keyring first = *MakeKeyring(now_);
+  const net::PreSharedKey token = *ParseJoinToken(GenerateJoinToken());
+  const std::string value = SealToken(first, "key", 7, {token.secret, now_});
+  EXPECT_FALSE(UnsealToken(first, "key", 8, value).has_value());
+  EXPECT_FALSE(UnsealToken(first, "other", 7, value).has_value());
+  Keyring keyring = first;
+  for (const auto step : {RotationStep::kStart, RotationStep::kSwitch, RotationStep::kFinish}) {
+    const auto read = ReadKeyring(Write(ToText(Rotate(keyring, step, {}, now_)->front())));
+    ASSERT_TRUE(read.ok()) << read.status();
+    keyring = *read;
+    EXPECT_TRUE(keyring.is_shared());
+    EXPECT_EQ(UnsealToken(keyring, "key", 7, value).value_or(StoredToken()).secret,
+              step == RotationStep::kFinish ? "" : token.secret);
+  }
 }
 
 TEST_F(KeyringTest, ServesMembersThatJoinLater) {
@@ -102,7 +120,7 @@ TEST_F(KeyringTest, SaysWhatIsWrong) {
   };
   EXPECT_THAT(why("{}"), HasSubstr("create one for each member with pintle certs"));
   EXPECT_THAT(why("-----BEGIN"), HasSubstr("not a keyring"));
-  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("newer version"));
+  EXPECT_THAT(why(R"({"pintle-keyring":4})"), HasSubstr("newer version"));
   EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("corrupt"));
   EXPECT_THAT(std::string(ReadKeyring(folder_ + "/none").status().message()),
               HasSubstr("cannot read the keyring"));
