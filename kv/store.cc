@@ -33,6 +33,7 @@ class ReloadableStore final : public Store {
     });
     std::swap(content_, content);
     Publish();
+    if (size_observer_ != nullptr) ObserveSizes(*size_observer_);
     return absl::OkStatus();
   }
 
@@ -45,6 +46,7 @@ class ReloadableStore final : public Store {
     if (loaded.ok()) std::swap(content_, content);
     content.reset();  // takes the views out of the shared state
     Publish();
+    if (size_observer_ != nullptr) ObserveSizes(*size_observer_);
     return loaded;
   }
 
@@ -117,6 +119,12 @@ class ReloadableStore final : public Store {
 
   int64_t size_bytes() const override { return size_bytes_.load(std::memory_order_relaxed); }
 
+  void ObserveSizes(SizeObserver& observer) override {
+    size_observer_ = &observer;
+    content_->set_size_observer(observer);
+    observer.Loaded(*view());
+  }
+
  private:
   void Show(std::shared_ptr<const ReadView>& view) {
     auth_enabled_.store(view->auth().enabled(), std::memory_order_relaxed);
@@ -127,6 +135,7 @@ class ReloadableStore final : public Store {
 
   const StoreOptions options_;
   std::unique_ptr<StoreImpl> content_;
+  SizeObserver* size_observer_ = nullptr;
   Guarded<std::shared_ptr<SharedState>> shared_;
   base::ReadMostly<std::shared_ptr<const ReadView>> newest_;
   std::atomic<int64_t> size_bytes_ = 0;

@@ -33,6 +33,7 @@
 #include "kv/byte_source.h"
 #include "kv/command.h"
 #include "kv/read_view.h"
+#include "kv/size_observer.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -167,6 +168,8 @@ class Store {
   // Logical bytes of everything readable, history and leases (etcd's db size in use), as of the
   // newest view. Any thread, costs one load.
   virtual int64_t size_bytes() const = 0;
+  // Tells `observer` of the content at once, and then of every change. Between batches.
+  virtual void ObserveSizes(SizeObserver& observer) = 0;
 
   // Deleted by CompactSlice since the content was opened. Apply thread.
   virtual uint64_t compacted_records() const = 0;

@@ -47,7 +47,7 @@ void KeyIndex::Add(std::string_view key, const KeyEntry* current, const NewVersi
 }
 
 KeyIndex::Progress KeyIndex::Compact(int64_t compact_revision, std::string_view from, int limit,
-                                     const std::function<void(const DeadRecord&)>& removed) {
+                                     const Removed& removed) {
   has_found_ = false;
   // Entries may go while the tree changes: first choose, then change.
   std::vector<const KeyEntry*> dirty;
@@ -70,10 +70,10 @@ KeyIndex::Progress KeyIndex::Compact(int64_t compact_revision, std::string_view 
 }
 
 bool KeyIndex::Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t limit,
-                    const std::function<void(const DeadRecord&)>& removed) {
+                    const Removed& removed) {
   const auto drop = [&](const OldVersion& old) {
-    removed({old.main, old.sub, old.tombstone,
-             static_cast<uint32_t>(old.bytes_with_key()) & 0x7fffffffu});
+    removed(entry.key(), {old.main, old.sub, old.tombstone,
+                          static_cast<uint32_t>(old.bytes_with_key()) & 0x7fffffffu});
   };
   const std::span<const OldVersion> old = entry.past().items();
   const bool newest_too = entry.mod_revision() <= compact_revision;

@@ -70,13 +70,14 @@ class KeyIndex {
     std::string next;
     bool more = false;
   };
+  using Removed = std::function<void(std::string_view key, const DeadRecord&)>;
   Progress Compact(int64_t compact_revision, std::string_view from, int limit,
-                   const std::function<void(const DeadRecord&)>& removed);
+                   const Removed& removed);
 
  private:
   // At most `limit` versions of one key, or an eighth of them; false when that was not all.
   bool Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t limit,
-            const std::function<void(const DeadRecord&)>& removed);
+            const Removed& removed);
   void Retire(OldVersions* versions);
 
   Reclaimer& reclaimer_;

@@ -14,9 +14,9 @@ absl::Status Compaction::Run(WorkingState& state, int64_t compact_revision) {
   if (compact_revision <= finished_) return absl::OkStatus();
   if (!under_way()) target_ = compact_revision;
   std::vector<DeadRecord> dead;
-  KeyIndex::Progress progress =
-      state.keys.Compact(target_, next_key_, slice_, [&](const DeadRecord& removed) {
-        state.size_bytes -= removed.bytes;
+  KeyIndex::Progress progress = state.keys.Compact(
+      target_, next_key_, slice_, [&](std::string_view key, const DeadRecord& removed) {
+        state.Resize(key, -int64_t{removed.bytes});
         ++deleted_records_;
         dead.push_back(removed);
       });

@@ -37,6 +37,7 @@ class StoreImpl {
   const std::shared_ptr<SharedState>& shared() const { return shared_; }
 
   int64_t size_bytes() const { return state_.size_bytes; }
+  void set_size_observer(SizeObserver& observer) { state_.size_observer = &observer; }
   absl::StatusOr<CommandResult> Apply(const auth::Caller& caller, const Command& command,
                                       std::vector<Event>& events, ReadPlanPtr* unread);
   bool IsQuick(const Command& command) const { return kv::IsQuick(state_, command); }

@@ -151,7 +151,7 @@ void ForgetCompacted(int64_t compact_revision, WorkingState& state,
   KeyIndex::Progress progress{.more = compact_revision >= 0};
   while (progress.more) {
     progress = state.keys.Compact(compact_revision, progress.next, kAtOnce,
-                                  [&](const DeadRecord& removed) {
+                                  [&](std::string_view, const DeadRecord& removed) {
                                     state.size_bytes -= removed.bytes;
                                     if (dropped != nullptr) dropped->push_back(removed);
                                   });

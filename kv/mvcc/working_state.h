@@ -15,6 +15,7 @@
 #include "kv/mvcc/lease_table.h"
 #include "kv/mvcc/range.h"
 #include "kv/record/record_reader.h"
+#include "kv/size_observer.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -31,6 +32,11 @@ struct WorkingState {
             .writer = &keys};
   }
 
+  void Resize(std::string_view key, int64_t bytes) {
+    size_bytes += bytes;
+    if (size_observer != nullptr) size_observer->Resized(key, bytes);
+  }
+
   // What this member would answer is no longer what the others answer. Remembered, and returned by
   // the next Write: the process must stop.
   void Fail(const absl::Status& status) {
@@ -45,6 +51,7 @@ struct WorkingState {
   int64_t revision = 1;
   int64_t compact_revision = -1;
   int64_t size_bytes = 0;
+  SizeObserver* size_observer = nullptr;
   int64_t unknown_through = 0;                             // unknown_keys.h
   std::map<std::string, std::string, std::less<>> server;  // PutMeta
   AlarmSet alarms;

@@ -48,7 +48,7 @@ void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
   if (current != nullptr) current->PrefetchSuccessor();
   state_.records.ReleaseEvicted();
   EncodedKeyValue record = ShareKeyValue(pair);
-  state_.size_bytes += static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size());
+  state_.Resize(pair.key, static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size()));
   state_.batch.PutShared(InlineRecordKey(revision, tombstone).view(), record);
   state_.records.Add({.revision = revision,
                       .pair = record,

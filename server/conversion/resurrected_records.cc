@@ -35,7 +35,7 @@ std::vector<kv::Revision> RevisionsKept(kv::IndexFileReader& file, int64_t compa
   file.Fill(index);
   for (kv::KeyIndex::Progress progress{.more = true}; progress.more;) {
     progress = index.Compact(compact_revision, progress.next, kVersionsPerStep,
-                             [](const kv::DeadRecord&) {});
+                             [](std::string_view, const kv::DeadRecord&) {});
   }
   std::vector<kv::Revision> kept;
   kv::KeyTree::Walk<kv::Visiting::kAll>(index.root(), {}, [&](const kv::KeyEntry& entry) {
