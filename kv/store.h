@@ -33,7 +33,6 @@
 #include "kv/byte_source.h"
 #include "kv/command.h"
 #include "kv/read_view.h"
-#include "kv/size_observer.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -46,6 +45,16 @@ struct StoreOptions {
   // A reader came upon bytes that are not what the store wrote (it gets DATA_LOSS). Any thread; not
   // called for a content that has been replaced.
   std::function<void(const absl::Status&)> on_damage = [](const absl::Status&) {};
+};
+
+// Follows the bytes of each key and its history, on the apply thread. A compaction frees them at
+// each member's own pace, so what an observer knows must never decide a command's outcome.
+class SizeObserver {
+ public:
+  virtual ~SizeObserver() = default;
+  // The store has this content now, and earlier calls no longer count.
+  virtual void Loaded(const ReadView& view) = 0;
+  virtual void Resized(std::string_view key, int64_t added_bytes) = 0;
 };
 
 class Store {

@@ -154,6 +154,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   member.election_timeout_ms = config.election_timeout_ms;
   member.max_request_bytes = static_cast<size_t>(config.max_request_bytes);
   member.quota_bytes = QuotaOf(config);
+  member.prefix_budgets = config.prefix_budgets;
   if (config.auth_token_ttl_seconds > 0) {
     member.auth_token_ttl = absl::Seconds(config.auth_token_ttl_seconds);
   }
@@ -351,6 +352,7 @@ admin::MetricsSources Server::Impl::Sources(const Config& config) {
       .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
       .unreadable_guard_rejections =
           [this] { return kube_face == nullptr ? 0 : kube_face->unreadable_guard_rejections(); },
+      .space = [this] { return node->member().space_report(); },
       .quota_bytes = QuotaOf(config),
       .extensive = config.metrics == "extensive"};
 }

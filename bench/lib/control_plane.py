@@ -129,19 +129,20 @@ class ControlPlane:
     def __init__(self, directory: str, members: int, flags: Sequence[str] = ()) -> None:
         self.directory = directory
         self.cluster = deploy.Cluster(directory, members, secure=True, extra=[QUOTA, *flags])
+        self.store = self.cluster
         run(deploy.BINARY, "certs", f"--keyring={self.cluster.keyring(0)}", f"--out={directory}/certs", "--upstream-controllers")
         self.client_ca = f"{directory}/certs/cluster-signing"  # .crt and .key
         self.urls: list[str] = self.cluster.api_urls()
         self.processes: list[deploy.Process] = list(self.cluster.members)
 
-    def use_kube_apiserver(self, program: str, store_program: str) -> None:
-        """Replaces the members with one kube-apiserver on a store of one member."""
-        store = Store(os.path.join(self.directory, "store"), store_program, 1, tls=True)
+    def use_kube_apiserver(self, program: str, store: Store, flags: Sequence[str] = ()) -> None:
+        """Replaces the members with one kube-apiserver on the store."""
+        self.store = store
         apiserver = KubeApiserver(program, self.directory, [
             *store.tls_flags("--etcd-cafile", "--etcd-certfile", "--etcd-keyfile"),
             f"--tls-cert-file={store.stem}.crt", f"--tls-private-key-file={store.stem}.key",
             f"--client-ca-file={self.client_ca}.crt", "--authorization-mode=Node,RBAC",
-            "--enable-admission-plugins=NodeRestriction"], store.client_url(0))
+            "--enable-admission-plugins=NodeRestriction", *flags], ",".join(store.client_urls()))
         self.urls = [apiserver.url]
         self.processes = [*store.members, *apiserver.processes]
 
@@ -162,7 +163,7 @@ class ControlPlane:
         return [pid_of(process) for process in self.processes]
 
     def metric(self, member: int, name: str) -> float:
-        _, page = deploy.http_get(self.cluster.client_url(member) + "/metrics", 60, self.cluster.tls())
+        _, page = deploy.http_get(self.store.client_url(member) + "/metrics", 60, self.store.tls())
         found = re.search(rf"^{name} (\S+)$", page, re.MULTILINE)
         if found is None:
             raise deploy.ClusterError(f"m{member + 1} does not report {name}: {page[:200]}")

@@ -144,6 +144,28 @@ groups:
         annotations:
           summary: A member's disk is full.
           description: '{{ $labels.instance }}: free disk space. Writes stop unless a majority of the members have free space.'
+      - alert: pintleKindFillsStore
+        expr: max by (job, kind) (pintle_store_fastest_growing_kind{job=~".*(etcd|pintle).*"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: One Kubernetes kind is filling the store.
+          description: 'The store has used over 70% of its quota, and {{ $labels.kind }} have grown most. Run pintle top.'
+      - alert: pintleKindBlocked
+        expr: max by (job, kind) (max_over_time(pintle_store_blocked_kind{job=~".*(etcd|pintle).*"}[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Writes of a Kubernetes kind are rejected, because the store is nearly full.
+          description: '{{ $labels.kind }} may not grow. Stop the client that writes them, and delete those that you do not need.'
+      - alert: pintlePrefixBudgetLow
+        expr: |
+          max by (job, prefix) (pintle_prefix_used_bytes{job=~".*(etcd|pintle).*"}
+            / (pintle_prefix_budget_bytes{job=~".*(etcd|pintle).*"} > 0)) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A prefix has used over 80% of its budget.
+          description: '{{ $labels.prefix }}: delete keys under it and compact, or raise prefix-budget-bytes.'
       - alert: pintleAlarm
         expr: etcd_debugging_server_alarms{job=~".*(etcd|pintle).*"} > 0
         for: 1m

@@ -15,7 +15,7 @@
 #include "kv/mvcc/lease_table.h"
 #include "kv/mvcc/range.h"
 #include "kv/record/record_reader.h"
-#include "kv/size_observer.h"
+#include "kv/store.h"
 #include "kv/types.h"
 
 namespace pintle::kv {

@@ -22,6 +22,7 @@
 #include "server/replica/counters.h"
 #include "server/replica/local_member.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/replica/space_report.h"
 
 namespace pintle::server::admin {
 
@@ -51,6 +52,7 @@ struct MetricsSources {
   std::function<uint64_t()> store_disk_bytes;
   std::function<uint64_t()> unreadable_guard_rejections = [] { return uint64_t{0}; };
   std::function<void(Page&)> add_health = [](Page&) {};
+  std::function<replica::SpaceReport()> space = [] { return replica::SpaceReport(); };
   int64_t quota_bytes = 0;
   bool extensive = false;  // --metrics=extensive: how long the calls of each method took
 };

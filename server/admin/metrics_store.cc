@@ -81,9 +81,29 @@ void AddDamage(Page& page, const replica::MemberCounters& counters) {
       UnixSecondsOf(counters.scrubbed_ns));
 }
 
+void AddSpace(Page& page, const replica::SpaceReport& report) {
+  if (!report.fastest_growing.empty()) {
+    page.Gauge("pintle_store_fastest_growing_kind",
+               "From 70% of the quota on, the Kubernetes kind that has grown most, as a label.", 1,
+               {{"kind", report.fastest_growing}});
+  }
+  for (const std::string& kind : report.blocked) {
+    page.Gauge("pintle_store_blocked_kind",
+               "A Kubernetes kind that may not grow until the store has space again, as a label.",
+               1, {{"kind", kind}});
+  }
+  for (const auto& [prefix, bytes] : report.budgets) {
+    page.Gauge("pintle_prefix_used_bytes", "Bytes under a prefix with a budget, with history.",
+               static_cast<double>(bytes.first), {{"prefix", prefix}});
+    page.Gauge("pintle_prefix_budget_bytes", "The budget of a prefix.",
+               static_cast<double>(bytes.second), {{"prefix", prefix}});
+  }
+}
+
 }  // namespace
 
 void AddStore(Page& page, const MetricsSources& sources) {
+  AddSpace(page, sources.space());
   const replica::MemberCounters& counters = sources.counters;
   const replica::MemberStatus status = sources.member.status();
   const auto view = sources.member.view();

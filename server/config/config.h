@@ -84,7 +84,8 @@ struct Config {
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;
   int64_t max_request_bytes = 1572864;
-  int64_t quota_backend_bytes = 0;  // 0: etcd's default; negative: none
+  int64_t quota_backend_bytes = 0;                // 0: etcd's default; negative: none
+  std::map<std::string, int64_t> prefix_budgets;  // in bytes
   int64_t snapshot_catchup_entries = 5000;
   int64_t max_txn_ops = 128;
   int64_t max_concurrent_streams = UINT32_MAX;  // so, and 0: any number

@@ -17,6 +17,26 @@ bool IsDuration(std::string_view fallback) {
   return !ParseGoNumber(fallback).ok() && ParseGoDuration(fallback).ok();
 }
 
+absl::Status SetPrefixBudgets(Config& config, std::string_view value) {
+  constexpr size_t kMaxBudgets = 10'000;
+  constexpr int64_t kMaxBudgetBytes = int64_t{1} << 40;
+  config.prefix_budgets.clear();
+  for (const std::string& item : SplitList(value)) {
+    const size_t equals = item.rfind('=');
+    const int64_t bytes =
+        equals == item.npos ? -1 : ParseGoNumber(item.substr(equals + 1)).value_or(-1);
+    // A space before the sign would make a prefix that no key has.
+    if (equals == 0 || bytes < 0 || bytes > kMaxBudgetBytes || item[equals - 1] == ' ') {
+      return absl::InvalidArgumentError(
+          "expected PREFIX=BYTES, such as /tenant/=1073741824, but got " + Quoted(item));
+    }
+    if (!config.prefix_budgets.emplace(item.substr(0, equals), bytes).second)
+      return absl::InvalidArgumentError(Quoted(item.substr(0, equals)) + " has two budgets");
+  }
+  if (config.prefix_budgets.size() <= kMaxBudgets) return absl::OkStatus();
+  return absl::InvalidArgumentError("more than 10000 budgets");
+}
+
 // Checks what a flag is given that does nothing here: what etcd cannot read stays a mistake.
 FlagSetter ShapeOf(std::string_view fallback, bool boolean) {
   return [=](Config&, std::string_view value) -> absl::Status {
@@ -230,6 +250,11 @@ std::vector<Flag> OwnFlags() {
        "Memory that caches and clients' buffers are sized for; 0: the cgroup's limit, or the "
        "machine's memory.",
        false, Number(&Config::memory_limit_bytes, 0, int64_t{1} << 50)},
+      {"prefix-budget-bytes", "",
+       "Comma-separated list of PREFIX=BYTES. A put fails if it would take the keys under a "
+       "prefix, "
+       "with their history, past that size.",
+       false, SetPrefixBudgets},
       {"avoid-leadership", "false",
        "Lead only while no other voter is in sync. For a small or distant member.", true,
        Truth(&Config::avoid_leadership)},

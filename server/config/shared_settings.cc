@@ -59,6 +59,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"heartbeat-interval", absl::StrCat(config.heartbeat_interval_ms)},
       {"election-timeout", absl::StrCat(config.election_timeout_ms)},
       {"quota-backend-bytes", absl::StrCat(QuotaOrDefault(config.quota_backend_bytes))},
+      {"prefix-budget-bytes", absl::StrJoin(config.prefix_budgets, ",", absl::PairFormatter("="))},
       {"max-request-bytes", absl::StrCat(config.max_request_bytes)},
       {"max-txn-ops", absl::StrCat(config.max_txn_ops)},
       {"auto-compaction-mode", config.auto_compaction_mode},

@@ -155,7 +155,8 @@ void AddLatencyFindings(const json& top, std::vector<Finding>& findings) {
 void AddCauses(const json& top, std::vector<Finding>& findings) {
   try {
     for (Finding& finding : findings) {
-      if (finding.kind.topic == "space") ExplainSpace(top, finding);
+      if (finding.kind.topic == "space" && finding.kind != kinds::kBudgetNearlyFull)
+        ExplainSpace(top, finding);
     }
     AddLatencyFindings(top, findings);
   } catch (const json::exception&) {

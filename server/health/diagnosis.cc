@@ -163,12 +163,46 @@ std::string CorruptionAdvice(const Survey& survey) {
          "replace the others with `pintle member replace NAME`; see docs/troubleshooting.md.";
 }
 
+// True: it has named a kind. A member that has just started does not know which has grown.
+bool DiagnoseGrowth(const MemberReport& report, Findings& found) {
+  constexpr char kAdvice[] =
+      "Stop the client that writes them, which `pintle top` shows, and delete those that you do "
+      "not need, or raise quota-backend-bytes.";
+  if (report.details() == nullptr || report.facts->quota_bytes == 0) return false;
+  const replica::SpaceReport& space = report.details()->space;
+  const std::string usage = absl::StrCat("the store has used ",
+                                         100 * report.facts->used_bytes / report.facts->quota_bytes,
+                                         "% of its quota, and ");
+  for (const std::string& kind : space.blocked)
+    found.push_back(Problem(kinds::kKindBlocked, usage + kind + " may not grow", kAdvice, {kind}));
+  const std::string& fastest = space.fastest_growing;
+  if (!space.blocked.empty() || fastest.empty()) return !space.blocked.empty();
+  found.push_back(
+      Warning(kinds::kKindGrowing, usage + fastest + " have grown most", kAdvice, {fastest}));
+  return true;
+}
+
+void DiagnoseBudgets(const Survey& survey, Findings& found) {
+  std::map<std::string, std::pair<int64_t, int64_t>> budgets;
+  for (const MemberReport& report : survey.members) {
+    if (const Details* details = report.details()) budgets.merge(std::map(details->space.budgets));
+  }
+  for (const auto& [prefix, bytes] : budgets) {
+    found.push_back(
+        Warning(kinds::kBudgetNearlyFull,
+                absl::StrCat("the prefix ", prefix, " has used ", backup::HumanBytes(bytes.first),
+                             " of its budget of ", backup::HumanBytes(bytes.second)),
+                "Delete keys under it and compact, or raise prefix-budget-bytes.", {prefix}));
+  }
+}
+
 void DiagnoseStore(const Survey& survey, Findings& found) {
   std::map<std::string, uint64_t> alarms;
-  bool nearly_full = false;
+  bool nearly_full = false, has_cause = false;
   for (const MemberReport& report : survey.members) {
     if (!report.facts) continue;
     alarms.insert(report.facts->alarms.begin(), report.facts->alarms.end());
+    has_cause = has_cause || DiagnoseGrowth(report, found);
     const uint64_t quota = report.facts->quota_bytes;
     nearly_full = nearly_full || (quota > 0 && report.facts->used_bytes > quota / 10 * 8);
   }
@@ -176,7 +210,7 @@ void DiagnoseStore(const Survey& survey, Findings& found) {
     const MemberReport* by = survey.Find(alarms.at(type));
     return absl::StrCat("alarm ", type, by == nullptr ? "" : ", raised by " + by->label(), ": ");
   };
-  if (alarms.contains("NOSPACE") || nearly_full) {
+  if (alarms.contains("NOSPACE") || (nearly_full && !has_cause)) {
     Finding finding =
         alarms.contains("NOSPACE")
             ? Problem(kinds::kStoreFull, raised("NOSPACE") + "the cluster rejects writes",
@@ -338,6 +372,7 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseLinks(survey, found);
   DiagnoseReads(survey, found);
   DiagnoseStore(survey, found);
+  DiagnoseBudgets(survey, found);
   DiagnoseAgreement(survey, found);
   DiagnoseContentChecks(survey, found);
   DiagnoseBackups(survey, found);

@@ -47,6 +47,9 @@ constexpr auto kDetailsFields = [](auto& details, auto visit) {
   visit("featureLevel", details.feature_level);
   visit("supportedLevel", details.supported_level);
   visit("upgradeWaitSeconds", details.upgrade_wait);
+  visit("fastestGrowing", details.space.fastest_growing);
+  visit("blocked", details.space.blocked);
+  visit("budgets", details.space.budgets);
   visit("authRevision", details.auth_revision);
   visit("expiringClients", details.expiring_clients);
   visit("uptimeSeconds", details.uptime);

@@ -14,6 +14,7 @@
 #include "server/archive/report.h"
 #include "server/health/finding.h"
 #include "server/replica/membership/restore_origin.h"
+#include "server/replica/space_report.h"
 #include "server/replica/timelines/standing.h"
 #include "server/replica/write_progress.h"
 
@@ -62,7 +63,8 @@ struct Details {
   uint32_t supported_level = 5;
   absl::Duration upgrade_wait{};  // until the cluster's level rises, if all members stay connected
 
-  uint64_t auth_revision = 0;  // 0: a release up to 1.2.0
+  replica::SpaceReport space{};  // with only the budgets that are nearly full
+  uint64_t auth_revision = 0;    // 0: a release up to 1.2.0
   // As in net/tls/expiring_clients.h.
   std::map<std::pair<std::string, std::string>, int64_t> expiring_clients{};
 

@@ -8,6 +8,8 @@
 
 namespace pintle::server::health {
 
+constexpr int kMaxNamedBudgets = 32;
+
 MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   details.standing = member.timelines().standing();
   if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
@@ -19,6 +21,11 @@ MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   details.feature_level = member.feature_level();
   details.supported_level = member.supported_level();
   details.upgrade_wait = member.upgrade_wait();
+  details.space = member.space_report();
+  std::erase_if(details.space.budgets, [left = kMaxNamedBudgets](const auto& budget) mutable {
+    const auto& [used, limit] = budget.second;
+    return used < replica::PercentOf(limit, replica::kNearlyFullPercent) || left-- <= 0;
+  });
   details.progress = member.write_progress();
   const auto peers = member.peer_stats();
   details.links = peers.link_errors;

@@ -74,11 +74,16 @@ pintle_sources(pintle_member
     space/defragmenter.cc
     space/deletion_size.cc
     space/disk_space.cc
+    space/early_compactor.cc
     space/frozen_readers.cc
+    space/growth_monitor.cc
+    space/kubernetes_keys.cc
     space/peer_space.cc
     space/quota.cc
     space/room_watch.cc
     space/space_control.cc
+    space/space_record.cc
+    space/space_sharing.cc
     store/active_store.cc
     store/index_keeper.cc
     store/store_repair.cc

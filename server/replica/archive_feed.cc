@@ -26,7 +26,12 @@ void ArchiveFeed::Release(int64_t archived_revision) {
   DropHeldThrough(archived_revision);
   local_marks_.Release(archived_revision);
   const base::MutexLock lock(mutex_);
-  released_ = archived_revision;
+  if (std::exchange(released_, archived_revision) != archived_revision) NoteProgress();
+}
+
+int64_t ArchiveFeed::released() const {
+  const base::MutexLock lock(mutex_);
+  return released_;
 }
 
 void ArchiveFeed::DropHeldThrough(int64_t revision) {

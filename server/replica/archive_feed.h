@@ -4,6 +4,7 @@
 // Apply never waits for the archiver. At the bounds, the oldest are lost. Threads: any.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -35,8 +36,12 @@ class ArchiveFeed {
   void Hold(HeldStore held);
   // Drops the oldest held stores, until the rest pin no more than the store's size on disk.
   void LimitHeld(uint64_t store_bytes);
+  int64_t released() const;
+  // Rises whenever the archiver gets further.
+  uint64_t progress() const { return progress_; }
 
   // --- For the archiver
+  void NoteProgress() { ++progress_; }
   void Release(int64_t archived_revision);
   void DropHeldThrough(int64_t revision);
   std::optional<HeldStore> HeldAfter(int64_t archived_revision) const;
@@ -49,6 +54,7 @@ class ArchiveFeed {
   uint64_t HeldBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   LocalMarks local_marks_;
+  std::atomic<uint64_t> progress_ = 0;
   mutable base::Mutex mutex_;
   int64_t released_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<HeldStore> held_ ABSL_GUARDED_BY(mutex_);

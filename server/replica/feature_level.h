@@ -7,7 +7,7 @@
 //   0 to 4  are found in old data, and for a moment after a restore or a migration
 //   5       is the highest that release 1.2.0 supports, although it leaves its own clusters at 4
 //   6       has protobuf for the member list and its changes, WAL format 3 (reused files), epochs,
-//           the journal, and archive format 2
+//           the journal, the space record, and archive format 2
 //
 // Plain values; any thread.
 #pragma once
@@ -71,6 +71,7 @@ constexpr RequestScope ScopeOf(RequestKind kind) {
     case RequestKind::kMembershipChange:
     case RequestKind::kFeatureLevelRise:
     case RequestKind::kMigrationEnd:
+    case RequestKind::kSpaceRecord:
     case RequestKind::kHashCheck:
       return RequestScope::kCluster;
   }

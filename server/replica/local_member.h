@@ -55,7 +55,8 @@ enum class RequestKind : uint16_t {
   kMembershipChange = 206,  // what goes with a conf change (member_list.h)
   kFeatureLevelRise = 207,  // raises the cluster's feature level (feature_level.h)
   kMigrationEnd = 208,      // members that were etcd's are the same from here on (cluster.h)
-  // The last four as they are below feature level 6, with fixed layouts.
+  kSpaceRecord = 209,       // which kinds may not grow (space/space_record.h)
+  // 205 to 208 as they are below feature level 6, with fixed layouts.
   kFirstMembers = 200,
   kMemberChange = 201,
   kFeatureLevel = 202,
@@ -146,6 +147,13 @@ class LocalMember {
   // On behalf of a client: whether it may is decided at apply (kv/auth/authorize.h).
   virtual void ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                           ProposeDone done) = 0;
+  // A transaction of the Kubernetes API whose values do not show whether it belongs to the deletion
+  // of an object (space/deletion_steps.h).
+  virtual void ProposeEncrypted(std::string_view txn, bool /*is_terminating*/, ProposeDone done) {
+    Propose(RequestKind::kTxn, txn, std::move(done));
+  }
+  // Whether this member's Kubernetes API compacts the store (space/early_compactor.h).
+  virtual void SetApiCompacts(bool /*compacts*/) {}
 
   // "database space exceeded", and the alarm is on its way, when the request would take the store
   // past its quota. etcd asks so before anything else; ProposeFor does, too.

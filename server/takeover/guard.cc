@@ -37,6 +37,7 @@ bool IsWrite(const raft::Entry& entry) {
     case replica::RequestKind::kLeaseCheckpoint:
     case replica::RequestKind::kMemberAttributes:
     case replica::RequestKind::kMigrationEnd:
+    case replica::RequestKind::kSpaceRecord:
     case replica::RequestKind::kTakenOver:
     case replica::RequestKind::kTimeline:
       return false;

@@ -322,6 +322,7 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
   if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))
     base_.reset();
   PINTLE_RETURN_IF_ERROR(is_complete.status());
+  feed_->NoteProgress();
   if (!*is_complete) return absl::OkStatus();
   finder_.own()->Add(base_->name());
   finder_.MarkVerified();

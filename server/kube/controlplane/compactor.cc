@@ -7,11 +7,12 @@
 #include "kv/errors.h"
 #include "object/text.h"
 #include "server/kube/storage/stored_form.h"
+#include "server/replica/space/kubernetes_keys.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr char kCompactRevKey[] = "compact_rev_key";
+using replica::kCompactRevKey;
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
 
@@ -69,11 +70,16 @@ StoreTxn Compactor::PlanMarker(const StoreView& view) {
   return saw_empty_store_ && api_used_ ? CompactionMarkerIfMissing(view) : StoreTxn();
 }
 
+void Compactor::Announce() { store_.SetApiCompacts(is_on() && Applies(store_.view())); }
+
+bool Compactor::Applies(const StoreView& view) const {
+  return options_.is_explicit || ModRevisionOfKey(view, kCompactionMarkerKey) != 0 ||
+         !HasOtherClientsKeys(view);
+}
+
 bool Compactor::MayCompact(const StoreView& view) const {
   if (ModRevisionOfKey(view, kDefaultNamespaceKey) == 0) return false;
-  if (options_.is_explicit || ModRevisionOfKey(view, kCompactionMarkerKey) != 0 ||
-      !HasOtherClientsKeys(view))
-    return true;
+  if (Applies(view)) return true;
   base::LogWarning(
       "history is not compacted, because the store holds keys of other clients outside /registry/; "
       "it will grow until the quota stops writes. Set --api-etcd-compaction-interval=5m or "

@@ -26,6 +26,8 @@ class Compactor {
   absl::Duration interval() const { return is_on() ? options_.interval : absl::InfiniteDuration(); }
   // The first round only inspects the store.
   void Run(const RoundPtr& round);
+  // Tells the member whether it may compact early, when the quota comes near.
+  void Announce();
 
   // Records an authorized resource request; health checks and denied requests also bootstrap the
   // API, but must not cost etcd clients their history. True the first time.
@@ -38,6 +40,7 @@ class Compactor {
 
  private:
   bool is_on() const { return options_.interval > absl::ZeroDuration(); }
+  bool Applies(const StoreView& view) const;
   // Logs a warning if other clients' keys are the obstacle.
   bool MayCompact(const StoreView& view) const;
   void Claim(const RoundPtr& round, const StoreView& view);

@@ -28,6 +28,7 @@ std::vector<Task> ControlPlane::Tasks() {
       OnceInUse([this](const RoundPtr& round) { bootstrap_.Run(round); }),
       OnceInUse([this](const RoundPtr& round) { addresses_.Run(round); }),
       OnceInUse([this](const RoundPtr& round) { face_.address_repair.RunIfDue(round); }),
+      OnceInUse([this](const RoundPtr&) { compactor_.Announce(); }),
       {compactor_.interval(), [this](const RoundPtr& round) { compactor_.Run(round); }},
       {kTaskInterval, [this](const RoundPtr& round) { availability_.Run(round); }},
       {kTaskInterval,

@@ -10,6 +10,7 @@
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
+#include "server/replica/space/kubernetes_keys.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -72,15 +73,18 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done, const replica:
   const absl::StatusOr<std::string> encoded =
       rules == nullptr ? EncodeTxn(txn, note) : EncodeEncrypted(txn, note, *rules);
   if (!encoded.ok()) return done(encoded.status());
-  member_.Propose(
-      replica::RequestKind::kTxn, *encoded,
-      [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
-        if (!applied.ok()) return done(applied.status());
-        const auto* result = std::get_if<kv::TxnResult>(&applied->result);
-        if (result == nullptr)
-          return done(absl::InternalError("unexpected response type for a transaction"));
-        done(Committed{result->succeeded, result->revision});
-      });
+  auto respond = [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
+    if (!applied.ok()) return done(applied.status());
+    const auto* result = std::get_if<kv::TxnResult>(&applied->result);
+    if (result == nullptr)
+      return done(absl::InternalError("unexpected response type for a transaction"));
+    done(Committed{result->succeeded, result->revision});
+  };
+  if (rules == nullptr)
+    return member_.Propose(replica::RequestKind::kTxn, *encoded, std::move(respond));
+  const bool is_terminating = std::ranges::any_of(
+      txn.puts, [](const StoreTxn::Put& put) { return replica::IsTerminating(put.value) == true; });
+  member_.ProposeEncrypted(*encoded, is_terminating, std::move(respond));
 }
 
 void Store::GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done) {
@@ -103,6 +107,8 @@ void Store::Compact(int64_t revision, StatusCallback done) {
       replica::RequestKind::kCompaction, EncodeCompaction(revision),
       [done = std::move(done)](const auto& applied) mutable { done(applied.status()); });
 }
+
+void Store::SetApiCompacts(bool compacts) { member_.SetApiCompacts(compacts); }
 
 void Store::RunInBackground(std::function<void()> work) {
   member_.RunInBackground(std::move(work));

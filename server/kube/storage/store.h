@@ -69,6 +69,7 @@ class Store {
   // With the seconds that are left; 0: it has expired.
   void RenewLease(kv::LeaseId lease, Callback<int64_t> done);
   void Compact(int64_t revision, StatusCallback done);
+  void SetApiCompacts(bool compacts);
   // For reads that no request waits for. Dropped when the member stops first.
   void RunInBackground(std::function<void()> work);
 

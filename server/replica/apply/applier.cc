@@ -84,6 +84,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   for (const Checkpoint& checkpoint : checkpoints_) deps_.integrity.Reached(checkpoint);
   for (const kv::KvHashSpan& span : compacted_) deps_.scanner.ScheduleCompactionHash(*view(), span);
   if (!compacted_.empty() || raised_revision_) deps_.freezer.BeforeCompaction();
+  deps_.growth.AfterBatch();
   AnswerAll(last);
   return applied;
 }
@@ -257,8 +258,10 @@ void Applier::ApplyToCluster(const ClusterRequest& request, raft::EntryId id) {
   if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body, id.index);
   if (kind == RequestKind::kInitialMembers || kind == RequestKind::kFirstMembers)
     return deps_.cluster.Begin(request);
+  if (kind == RequestKind::kFeatureLevelRise) deps_.space_record.Load();  // drops local decisions
   if (kind == RequestKind::kFeatureLevelRise || kind == RequestKind::kFeatureLevel)
     return deps_.cluster.RaiseFeatureLevel(request);
+  if (kind == RequestKind::kSpaceRecord) return deps_.space_record.Apply(body);
   if (kind == RequestKind::kDowngrade) return deps_.cluster.SetDowngrade(body);
   if (kind == RequestKind::kMigrationEnd || kind == RequestKind::kTakenOver)
     return deps_.cluster.FinishTakeOver(request);

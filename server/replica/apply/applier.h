@@ -40,6 +40,7 @@
 #include "server/replica/integrity/store_scanner.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/space/growth_monitor.h"
 #include "server/replica/store/chain_history.h"
 #include "server/replica/time/journal.h"
 #include "watch/hub.h"
@@ -54,6 +55,8 @@ class Applier {
     watch::Hub& hub;
     Cluster& cluster;
     JournalWriter& journal;
+    SpaceRecord& space_record;
+    GrowthMonitor& growth;
     Lessor& lessor;
     SimpleTokens& tokens;
     Proposals& proposals;

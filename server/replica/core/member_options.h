@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -83,7 +84,8 @@ struct MemberOptions {
   absl::Duration auth_token_ttl = absl::Minutes(5);  // of simple tokens, from their last use
   // How often what is left of a long lease is written down (lessor.h).
   absl::Duration lease_checkpoint_interval = absl::Minutes(5);
-  int64_t quota_bytes = int64_t{2} << 30;  // of the store (quota.h); 0: none
+  int64_t quota_bytes = int64_t{2} << 30;         // of the store (quota.h); 0: none
+  std::map<std::string, int64_t> prefix_budgets;  // in bytes (space/prefix_budgets.h)
   // Compactions that the leader proposes by itself.
   AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).

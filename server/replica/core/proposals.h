@@ -51,6 +51,7 @@ class Proposals {
   // False: NewId has not made it.
   bool MayBeOwn(uint64_t id) const { return id - first_id_ < uint64_t{1} << 56; }
 
+  size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
   // Queue would now reject that many bytes.
   bool IsFullFor(size_t bytes) const {
     return size() >= limit_ || bytes_.load(std::memory_order_relaxed) + bytes > kMostBytes;

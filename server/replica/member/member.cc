@@ -28,6 +28,7 @@ absl::Status Member::Start(const Recovered& recovered) {
   const ThreadRole::Scope role(kApplyThread);
   const raft::RestoredState& state = recovered.raft_state;
   files_.store->Attach(store_writer_, repair_);
+  store_.ObserveSizes(space_sharing_);
   freezer_.HoldForArchive();
   reads_.Applied(state.applied_index);
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
@@ -117,7 +118,12 @@ void Member::LinearizableRead(ReadDone done) {
 }
 
 absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
-  return disk_space_.Check(kind, body);
+  return intake_.CheckRoom(kv::auth::Caller::Cluster(), kind, body, std::nullopt, nullptr);
+}
+
+void Member::ProposeEncrypted(std::string_view txn, bool is_terminating, ProposeDone done) {
+  intake_.Propose(kv::auth::Caller::Cluster(), RequestKind::kTxn, txn, std::move(done),
+                  is_terminating);
 }
 
 void Member::AdoptToken(std::string token, std::string user) {

@@ -57,10 +57,12 @@
 #include "server/replica/space/defragment_scheduler.h"
 #include "server/replica/space/defragmenter.h"
 #include "server/replica/space/disk_space.h"
+#include "server/replica/space/early_compactor.h"
 #include "server/replica/space/frozen_readers.h"
 #include "server/replica/space/peer_space.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/space_control.h"
+#include "server/replica/space/space_sharing.h"
 #include "server/replica/store/index_keeper.h"
 #include "server/replica/store/store_repair.h"
 #include "server/replica/timelines/history_guard.h"
@@ -107,6 +109,8 @@ class Member final : public LocalMember {
 
   void ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                   ProposeDone done) override;
+  void ProposeEncrypted(std::string_view txn, bool is_terminating, ProposeDone done) override;
+  void SetApiCompacts(bool compacts) override { early_compactor_.SetApiCompacts(compacts); }
   absl::Status CheckRoom(RequestKind kind, std::string_view body) override;
   bool auth_enabled() const override { return store_.auth_enabled(); }
   std::optional<std::string> UserOfToken(std::string_view token) override;
@@ -163,6 +167,7 @@ class Member final : public LocalMember {
   // The same as of about a second ago, without I/O.
   uint64_t recent_store_disk_bytes() const { return disk_space_.store_file_bytes(); }
   bool disk_is_full() const { return disk_space_.full(); }
+  SpaceReport space_report() const { return space_sharing_.Report(); }
   EpochChain epochs() const { return cluster_.epochs(); }
   std::optional<Stamp> cluster_time() const { return cluster_clock_.Now(); }
   // A leader makes its log advance by one entry, which changes no revision. Any thread.
@@ -223,6 +228,10 @@ class Member final : public LocalMember {
   Quota quota_;
   AlarmProposer alarms_;
   AutoCompactor auto_compactor_;
+  SpaceRecord space_record_;
+  EarlyCompactor early_compactor_;
+  GrowthMonitor growth_;
+  SpaceSharing space_sharing_;
   FrozenReaders frozen_readers_;
   DiskSpace disk_space_;
   Defragmenter defragmenter_;

@@ -9,13 +9,14 @@
 namespace pintle::server::replica {
 
 void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
-                            ProposeDone done) {
+                            ProposeDone done, std::optional<bool> is_terminating) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   if (deps_.lifecycle.repairing()) return done(ErrStoreUnderRepair());
   // The limits are for what the client has sent.
   std::string_view sent = body;
   TakeAuthorNote(sent);
-  if (const absl::Status full = deps_.disk_space.Check(kind, sent); !full.ok()) return done(full);
+  if (const absl::Status full = CheckRoom(caller, kind, sent, is_terminating, &done); !full.ok())
+    return done(full);
   if (sent.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());

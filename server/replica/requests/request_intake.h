@@ -4,8 +4,10 @@
 // Threads: any. It has no state. Every callback is called exactly once.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
+#include "base/status_macros.h"
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/log_proposer.h"
 #include "server/replica/core/loop_mailbox.h"
@@ -15,6 +17,7 @@
 #include "server/replica/requests/value_check.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/space_control.h"
+#include "server/replica/space/space_sharing.h"
 
 namespace pintle::server::replica {
 
@@ -24,6 +27,7 @@ class RequestIntake {
     const MemberOptions& options;
     const Lifecycle& lifecycle;
     DiskSpace& disk_space;
+    SpaceSharing& space_sharing;
     const SpaceControl& space_control;
     Proposals& proposals;
     ReadGate& reads;
@@ -35,7 +39,14 @@ class RequestIntake {
 
   using ProposeDone = LocalMember::ProposeDone;
   void Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
-               ProposeDone done);
+               ProposeDone done, std::optional<bool> is_terminating = {});
+  // As SpaceSharing::Admit, and then the quota, since what the first rejects must raise no alarm.
+  absl::Status CheckRoom(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
+                         std::optional<bool> is_terminating, ProposeDone* done) {
+    if (deps_.space_sharing.Concerns(body.size()))
+      PINTLE_RETURN_IF_ERROR(deps_.space_sharing.Admit(caller, kind, body, is_terminating, done));
+    return deps_.disk_space.Check(kind, body);
+  }
 
   // Without `wait_for_apply`, it only confirms the leader, and the view may be older.
   void Read(bool wait_for_apply, LocalMember::ReadDone done);

@@ -42,8 +42,16 @@ int64_t AutoCompactor::NotePeriodic(absl::Time now, int64_t newest) {
   const int64_t oldest = is_due && !noted_.empty() ? noted_.front() : 0;
   noted_.push_back(newest);
   const auto most = static_cast<size_t>(options_.period / between_notes) + 1;
-  if (noted_.size() > most) noted_.pop_front();
+  if (noted_.size() <= most) return oldest;
+  expired_ = noted_.front();
+  noted_.pop_front();
   return oldest;
+}
+
+int64_t AutoCompactor::Limit(int64_t newest) const {
+  if (options_.period <= absl::ZeroDuration()) return newest - options_.revisions;
+  const std::lock_guard lock(mutex_);
+  return expired_;
 }
 
 void AutoCompactor::Compact(int64_t revision, absl::Time now) {

@@ -30,6 +30,8 @@ class AutoCompactor {
 
   // `newest`: the store's revision.
   void Tick(absl::Time now, bool is_leader, int64_t newest);
+  // The highest revision that is outside the retention; `newest` if there is none.
+  int64_t Limit(int64_t newest) const;
 
  private:
   // Under the lock. Returns the revision to compact to; 0: none is due.
@@ -38,9 +40,10 @@ class AutoCompactor {
 
   const Options options_;
   Proposer& proposer_;
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   absl::Time next_ = absl::InfinitePast();
   std::deque<int64_t> noted_;  // at most as many as there are notes in a period
+  int64_t expired_ = 0;        // the last note that has left them
   absl::Time last_success_ = absl::InfinitePast();
   int64_t last_revision_ = 0;
   bool first_ = true;  // the first compaction waits for a whole period

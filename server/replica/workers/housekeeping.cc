@@ -79,6 +79,8 @@ void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   if (deps_.index_keeper.Due(now)) deps_.freezer.ScheduleIndexStep();
   deps_.quota.Look(now);
   deps_.auto_compactor.Tick(now, leads, deps_.store.view()->revision());
+  deps_.early_compactor.Tick(now, leads);
+  deps_.growth.Tick(now);
   deps_.integrity.Tick(now, leads);
 }
 

@@ -27,6 +27,8 @@
 #include "server/replica/snapshots/store_freezer.h"
 #include "server/replica/space/auto_compactor.h"
 #include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/space/early_compactor.h"
+#include "server/replica/space/growth_monitor.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/index_keeper.h"
@@ -65,6 +67,8 @@ class Housekeeping {
     DefragmentScheduler& defragment;
     Quota& quota;
     AutoCompactor& auto_compactor;
+    EarlyCompactor& early_compactor;
+    GrowthMonitor& growth;
   };
   explicit Housekeeping(const Dependencies& dependencies) : deps_(dependencies) {}
 

@@ -234,7 +234,7 @@ class Metrics(EtcdTest):
         self.cluster.etcdctl("get", "a", "--rev=999999", endpoints=url, check=False)
         self.assertEqual(self.cluster.metrics(1)[name], before + 1)
 
-    def test_the_damage_alerts_fire(self):
+    def test_the_alerts_of_the_store_fire(self):
         damaged, repaired = "pintle_store_damaged", "pintle_store_repaired_records_total"
         scrubbed, started = "pintle_store_last_scrub_timestamp_seconds", "process_start_time_seconds"
         for name in (damaged, repaired, scrubbed, started):
@@ -249,7 +249,11 @@ class Metrics(EtcdTest):
                  ({repaired: "3+0x20", started: "0+0x20"}, ["pintleStoreRepaired"]),
                  ({repaired: "3+0x20"}, []),
                  ({scrubbed: two_days_ago}, ["pintleStoreNotScrubbed"]),
-                 ({scrubbed: two_days_ago, started: "0+0x20"}, [])]
+                 ({scrubbed: two_days_ago, started: "0+0x20"}, []),
+                 ({"pintle_store_fastest_growing_kind": "1+0x20"}, ["pintleKindFillsStore"]),
+                 ({"pintle_store_blocked_kind": "_x17 1 stale"}, ["pintleKindBlocked"]),
+                 ({"pintle_prefix_used_bytes": "81+0x20", "pintle_prefix_budget_bytes": "100+0x20"}, ["pintlePrefixBudgetLow"]),
+                 ({"pintle_prefix_used_bytes": "79+0x20", "pintle_prefix_budget_bytes": "100+0x20"}, [])]
         tests = [{"interval": "1m",
                   "input_series": [{"series": name + '{job="pintle",instance="m1"}', "values": values}
                                    for name, values in {**healthy, **series}.items()],

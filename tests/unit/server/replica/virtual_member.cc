@@ -74,6 +74,7 @@ MemberOptions VirtualMember::Options() {
     if (!room_) return absl::ResourceExhaustedError("no space left");
     return std::make_unique<FlushedBackend>(disk_, folder, flushed_[folder], open_, room_);
   };
+  if (configure_) configure_(options);
   return options;
 }
 

@@ -135,7 +135,9 @@ class VirtualMember {
   // From the next start on. It founds a cluster that is as after an upgrade.
   void RunRelease(uint32_t feature_level) { feature_level_ = feature_level; }
   void SeePeers(std::map<uint64_t, uint32_t> levels) { outbox_.peer_levels = std::move(levels); }
-  const Member& whole() const { return *member_; }
+  // From the next start on.
+  void Configure(std::function<void(MemberOptions&)> change) { configure_ = std::move(change); }
+  Member& whole() const { return *member_; }
   absl::Status TryStart();
   void Crash();
   bool running() const { return member_ != nullptr; }
@@ -210,6 +212,7 @@ class VirtualMember {
   bool force_alone_ = false;
   bool avoids_leadership_ = false;
   std::optional<uint32_t> feature_level_;
+  std::function<void(MemberOptions&)> configure_;
   std::unique_ptr<Member> member_;
 };
 

@@ -1,0 +1,140 @@
+#include "server/replica/space/growth_monitor.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace pintle::server::replica {
+namespace {
+
+// Growth counts half once the store has reached a new high by this share of the quota. It also
+// does after an hour, but not near the quota, where the slowest growth has to add up.
+constexpr int64_t kAgingShare = 40;
+constexpr absl::Duration kAgingInterval = absl::Hours(1);
+constexpr int64_t kNoiseShare = 1000;  // of the quota: less is neither reviewed nor named
+// Of the space that is left: what a kind must have added to be blocked, and what the store must
+// add after one block before the next.
+constexpr int64_t kBlockedGrowthShare = 16, kNextBlockShare = 8;
+constexpr int kMaxBlocks = 100;
+// Beyond this, further namespaces count only for their kind. Beyond twice this, nothing new does.
+constexpr size_t kMaxGrowthRows = 20'000;
+constexpr absl::Duration kPausePerProbe = absl::Milliseconds(20);
+
+}  // namespace
+
+const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, std::string_view key) {
+  for (const auto& block : state.blocks()) {
+    if (key.starts_with(block.prefix())) return &block;
+  }
+  return nullptr;
+}
+
+std::shared_ptr<const KubernetesRoots> GrowthMonitor::roots() const {
+  const base::MutexLock lock(mutex_);
+  return roots_;
+}
+
+void GrowthMonitor::Track(std::string_view key, int64_t bytes) {
+  const base::MutexLock lock(mutex_);
+  const std::optional<KindKey> kind = roots_->Parse(key);
+  if (!kind) return;
+  auto row = growth_.find(kind->name_space);
+  if (row == growth_.end() && growth_.size() < 2 * kMaxGrowthRows)
+    row = growth_.emplace(growth_.size() < kMaxGrowthRows ? kind->name_space : kind->kind, 0).first;
+  if (row != growth_.end()) row->second += bytes;
+}
+
+void GrowthMonitor::Tick(absl::Time now) {
+  if (quota_ > 0 && now >= next_root_search_) {
+    auto roots = std::make_shared<const KubernetesRoots>(KubernetesRoots::Find(*store_.view()));
+    next_root_search_ = now + kPausePerProbe * roots->probes;
+    const int64_t used = store_.size_bytes();
+    const base::MutexLock lock(mutex_);
+    roots_ = std::move(roots);
+    has_roots_ = !roots_->prefixes.empty();
+    if (now >= next_aging_ && used < PercentOf(quota_, kBlockGrowthPercent)) {
+      next_aging_ = now + kAgingInterval;
+      Age(used);
+    }
+  }
+  Review();
+}
+
+void GrowthMonitor::Age(int64_t used) {
+  for (auto& [prefix, bytes] : growth_) bytes /= 2;
+  std::erase_if(growth_, [](const auto& row) { return row.second == 0; });
+  aged_at_bytes_ = used;
+}
+
+void GrowthMonitor::Review() {
+  const int64_t used = store_.size_bytes(), tracked_from = PercentOf(quota_, kTrackGrowthPercent);
+  const bool tracks = has_roots() && used >= tracked_from;
+  next_review_bytes_ = tracks ? used + quota_ / kNoiseShare : tracked_from;
+  const std::shared_ptr<const SpaceRecord::State> now = record_.Get();
+  {
+    const base::MutexLock lock(mutex_);
+    const bool begins_or_ends = is_tracking_.exchange(tracks) != tracks;
+    if (begins_or_ends) growth_.clear();
+    if (begins_or_ends || used >= aged_at_bytes_ + quota_ / kAgingShare) Age(used);
+    // The next kind is judged by what it adds after this block.
+    const int64_t newest = now->blocks().empty() ? 0 : now->blocks().rbegin()->revision();
+    if (newest > std::exchange(last_block_revision_, newest))
+      std::erase_if(growth_, [&](const auto& row) { return !FindBlock(*now, row.first); });
+  }
+  if (!tracks && now->blocks().empty()) return;
+  const bool has_space = !tracks || used < PercentOf(quota_, kNearlyFullPercent);
+  record_.Update([&](SpaceRecord::State& state) {
+    auto& blocks = *state.mutable_blocks();
+    for (auto block = blocks.begin(); block != blocks.end();) {
+      const bool ends = has_space || used < block->store_bytes() - block->growth_bytes() / 2;
+      if (ends) base::LogInfo("the store has space again: {} may grow", block->name());
+      block = ends ? blocks.erase(block) : block + 1;
+    }
+    if (tracks && used >= PercentOf(quota_, kBlockGrowthPercent)) AddBlock(used, state);
+  });
+}
+
+void GrowthMonitor::AddBlock(int64_t used, SpaceRecord::State& state) const {
+  const int64_t last = state.blocks().empty() ? 0 : state.blocks().rbegin()->store_bytes();
+  if (used < last + (quota_ - last) / kNextBlockShare || state.blocks_size() >= kMaxBlocks) return;
+  const base::MutexLock lock(mutex_);
+  const auto [key, bytes] = Fastest([&](const KindKey& each) {
+    return !each.is_essential() && !FindBlock(state, each.name_space);
+  });
+  if (bytes <= std::max((quota_ - used) / kBlockedGrowthShare, quota_ / kNoiseShare)) return;
+  auto& block = *state.add_blocks();
+  block.set_prefix(std::string(key.name_space));
+  block.set_name(key.Text());
+  block.set_revision(store_.view()->revision());
+  block.set_store_bytes(used);
+  block.set_growth_bytes(bytes);
+  base::LogWarning("the store is nearly full: {} may no longer grow", block.name());
+}
+
+// The kind that has grown most: in the one namespace that has at least half of that, or in all.
+GrowthMonitor::Growth GrowthMonitor::Fastest(absl::FunctionRef<bool(const KindKey&)> counts) const {
+  std::map<std::string_view, std::pair<Growth, Growth>> kinds;  // in all namespaces, and in one
+  for (const auto& [prefix, bytes] : growth_) {
+    const std::optional<KindKey> key = roots_->Parse(prefix);
+    if (!key || !counts(*key)) continue;
+    auto& [all, one] = kinds[key->kind];
+    all = {{key->root, key->kind, key->kind}, all.second + bytes};
+    if (bytes > one.second) one = {*key, bytes};
+  }
+  std::pair<Growth, Growth> most;
+  for (const auto& [kind, each] : kinds) most = each.first.second > most.first.second ? each : most;
+  return 2 * most.second.second >= most.first.second ? most.second : most.first;
+}
+
+SpaceReport GrowthMonitor::Report() const {
+  SpaceReport report;
+  const std::shared_ptr<const SpaceRecord::State> state = record_.Get();
+  for (const auto& block : state->blocks()) report.blocked.push_back(block.name());
+  if (!is_tracking_ || store_.size_bytes() < PercentOf(quota_, kNameGrowthPercent)) return report;
+  const base::MutexLock lock(mutex_);
+  const auto [key, bytes] = Fastest([](const KindKey&) { return true; });
+  if (bytes > quota_ / kNoiseShare) report.fastest_growing = key.Text();
+  return report;
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,64 @@
+// GrowthMonitor: finds the Kubernetes kind that fills the store, blocks its growth near the quota,
+// and lifts the block when there is space again (docs/decisions/0045-full-store.md).
+//
+// Every member follows the growth, so that a new leader knows it; SpaceRecord says who decides.
+// Threads: Tick on the main loop; the rest on any.
+#pragma once
+
+#include "server/replica/space/kubernetes_keys.h"
+#include "server/replica/space/space_record.h"
+#include "server/replica/space_report.h"
+
+namespace pintle::server::replica {
+
+// Null: the key may grow.
+const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, std::string_view key);
+
+class GrowthMonitor {
+ public:
+  // `quota_bytes`: 0 when there is none.
+  GrowthMonitor(int64_t quota_bytes, const kv::Store& store, SpaceRecord& record)
+      : quota_(quota_bytes), store_(store), record_(record) {}
+
+  // The store has another content.
+  void Restart() { is_tracking_ = false; }
+  void Resized(std::string_view key, int64_t bytes) {
+    if (is_tracking_.load(std::memory_order_relaxed)) Track(key, bytes);
+  }
+  // A tick would be too late for a fast writer and a small quota.
+  void AfterBatch() {
+    if (has_roots() && store_.size_bytes() >= next_review_bytes_) Review();
+  }
+  void Tick(absl::Time now);
+
+  // There is a quota, and Kubernetes uses the store. Costs one load.
+  bool has_roots() const { return has_roots_.load(std::memory_order_relaxed); }
+  std::shared_ptr<const KubernetesRoots> roots() const;
+  SpaceReport Report() const;
+
+ private:
+  using Growth = std::pair<KindKey, int64_t>;
+
+  void Track(std::string_view key, int64_t bytes);
+  void Review();
+  void Age(int64_t used) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void AddBlock(int64_t used, SpaceRecord::State& state) const;
+  Growth Fastest(absl::FunctionRef<bool(const KindKey&)> counts) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const int64_t quota_;
+  const kv::Store& store_;
+  SpaceRecord& record_;
+  std::atomic<bool> has_roots_ = false, is_tracking_ = false;
+  std::atomic<int64_t> next_review_bytes_ = 0;
+  absl::Time next_root_search_ = absl::InfinitePast(), next_aging_ = absl::InfinitePast();
+
+  mutable base::Mutex mutex_;
+  std::shared_ptr<const KubernetesRoots> roots_ ABSL_GUARDED_BY(mutex_);
+  // By KindKey::name_space. It is net: what a compaction frees counts against it.
+  std::map<std::string, int64_t, std::less<>> growth_ ABSL_GUARDED_BY(mutex_);
+  int64_t aged_at_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t last_block_revision_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,45 @@
+// What the member can tell about Kubernetes from keys and values alone, whether Pintle's API or a
+// kube-apiserver has stored them. Pure; any thread; reads no disk.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kv/read_view.h"
+
+namespace pintle::server::replica {
+
+// Every API server that compacts writes this key once per interval.
+inline constexpr char kCompactRevKey[] = "compact_rev_key";
+
+// Three prefixes of one key, each with its final slash.
+struct KindKey {
+  std::string_view root{};        // "/registry/"
+  std::string_view kind{};        // "/registry/pods/"
+  std::string_view name_space{};  // "/registry/pods/shop/"; `kind` if it has no namespace
+
+  std::string Text() const;  // "pods in the namespace shop", escaped
+  // Leases, nodes and the API servers' own records, without which the cluster fails.
+  bool is_essential() const;
+};
+
+// The --etcd-prefix of each cluster in the store, found from one key of each top-level prefix.
+struct KubernetesRoots {
+  static KubernetesRoots Find(const kv::ReadView& view);
+  // nullopt: it is a plain key. The result refers to `key`.
+  std::optional<KindKey> Parse(std::string_view key) const;
+
+  std::vector<std::string> prefixes{};  // sorted
+  int probes = 0;                       // the keys that Find has looked at
+};
+
+// nullopt: the key does not exist. `writes` counts its versions after the revision `since`.
+std::optional<kv::KeySize> SizeOfLiveKey(const kv::ReadView& view, std::string_view key,
+                                         int64_t since = 0);
+
+// Whether the object is being deleted or evicted. nullopt: the value is encrypted.
+std::optional<bool> IsTerminating(std::string_view value);
+
+}  // namespace pintle::server::replica

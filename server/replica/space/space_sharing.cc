@@ -1,0 +1,179 @@
+#include "server/replica/space/space_sharing.h"
+
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "base/byte_codec.h"
+#include "base/status_macros.h"
+#include "kv/auth/authorize.h"
+#include "kv/errors.h"
+#include "kv/mvcc/alarm_set.h"
+#include "kv/record/record.h"
+#include "server/replica/codec/command_codec.h"
+
+namespace pintle::server::replica {
+namespace {
+
+// A block takes a round of Raft. Meanwhile, a kind's writes in flight may take the store past this
+// mark only if they need no more than a share of what is left.
+constexpr int kBurstPercent = 95, kBurstShare = 4;
+// The updates that belong to a deletion add history too, and the rest of the quota is for Leases.
+// A controller that rewrites an object which is stuck in its deletion gets only so many of them.
+constexpr int kDeletionPercent = 98, kMaxDeletionSteps = 16;
+constexpr int kMaxLikelyDeletionSteps = 6, kMaxLikelyDeletionBytes = 2048;
+
+// How far the put of a blocked kind may fill the store, in percent. 0: it is no part of a deletion.
+int PercentAllowedFor(const kv::ReadView& view, const kv::PutRequest& put, int64_t blocked_since,
+                      std::optional<bool> is_terminating) {
+  const std::optional<kv::KeySize> old = SizeOfLiveKey(view, put.key, blocked_since);
+  if (!old || old->writes >= kMaxDeletionSteps || put.ignore_value) return 0;
+  if (!is_terminating) is_terminating = IsTerminating(put.value);
+  if (is_terminating == true) return kDeletionPercent;
+  // The index knows only the whole record's size, so the new value gets the old one's other fields.
+  const auto rest = view.Range({.range = {std::string(put.key), ""}, .keys_only = true});
+  if (!rest.ok() || rest->kvs.empty() || old->writes >= kMaxLikelyDeletionSteps) return 0;
+  const size_t bytes = kv::RecordKeyBytes(false) + rest->kvs.front()->size() + 1 +
+                       base::VarintSize(put.value.size()) + put.value.size();
+  const int64_t growth = static_cast<int64_t>(bytes) - old->live_bytes;
+  // An orphaned object loses its owner reference. Of one that kube-apiserver has encrypted, only
+  // the size is known, which a deletion changes a little unless padding hides that.
+  const bool may_be_hidden = growth > 0 ? growth <= kMaxLikelyDeletionBytes : old->writes == 0;
+  return growth < 0 || (!is_terminating && may_be_hidden) ? kBurstPercent : 0;
+}
+
+}  // namespace
+
+// The puts of both branches of a transaction count, since either may run.
+struct SpaceSharing::Write {
+  void Add(const kv::PutRequest& put) { puts.push_back(&put); }
+  void Add(const kv::DeleteRangeRequest&) { deletes = true; }
+  void Add(const std::shared_ptr<kv::TxnRequest>& nested) { Add(*nested); }
+  void Add(const kv::TxnRequest& txn) {
+    for (const kv::TxnOps* branch : {&txn.success, &txn.failure}) {
+      for (const kv::TxnOp& op : *branch) std::visit([this](const auto& each) { Add(each); }, op);
+    }
+  }
+  void Add(const auto&) {}
+
+  std::shared_ptr<const kv::ReadView> view;
+  std::shared_ptr<const KubernetesRoots> roots;  // null: the quota is far
+  std::optional<bool> is_terminating;
+  std::vector<const kv::PutRequest*> puts{};
+  bool deletes = false;  // its puts release what the deleted object had, such as its quota
+};
+
+SpaceSharing::SpaceSharing(const Dependencies& dependencies)
+    : deps_(dependencies), budgets_(deps_.options.prefix_budgets.size()) {
+  auto budget = budgets_.begin();
+  for (const auto& [prefix, limit] : deps_.options.prefix_budgets) {
+    budget->parent = FindBudget(prefix, {budgets_.begin(), budget});
+    budget->prefix = prefix;
+    budget++->limit_bytes = limit;
+  }
+}
+
+// Whatever sorts between a prefix and a key that has it also has that prefix. So the key's longest
+// prefix is the last one before the key, or among the parents of that one.
+SpaceSharing::Budget* SpaceSharing::FindBudget(std::string_view key, std::span<Budget> among) {
+  const auto after = std::ranges::upper_bound(among, key, std::less<>(), &Budget::prefix);
+  Budget* budget = after == among.begin() ? nullptr : &after[-1];
+  while (budget != nullptr && !key.starts_with(budget->prefix)) budget = budget->parent;
+  return budget;
+}
+
+void SpaceSharing::Loaded(const kv::ReadView& view) {
+  deps_.record.Load();
+  deps_.growth.Restart();
+  for (Budget& budget : budgets_) {
+    int64_t used = 0;
+    view.VisitSizes(budget.prefix, 0, [&](const kv::KeySize& size) {
+      if (size.key.starts_with(budget.prefix)) used += size.live_bytes + size.history_bytes;
+      return size.key.starts_with(budget.prefix);
+    });
+    budget.used_bytes = used;
+  }
+}
+
+void SpaceSharing::Resized(std::string_view key, int64_t bytes) {
+  deps_.growth.Resized(key, bytes);
+  if (budgets_.empty()) return;
+  for (Budget* each = FindBudget(key, budgets_); each != nullptr; each = each->parent)
+    each->used_bytes += bytes;
+}
+
+// Writes in flight are not counted by kind up to this size, which fits on five members at once.
+int64_t SpaceSharing::UncountedBytes() const {
+  return (PercentOf(deps_.options.quota_bytes, kNearlyFullPercent) - deps_.store.size_bytes()) / 5;
+}
+
+absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kind,
+                                 std::string_view body, std::optional<bool> is_terminating,
+                                 LocalMember::ProposeDone* done) {
+  if (kind != RequestKind::kPut && kind != RequestKind::kTxn) return absl::OkStatus();
+  const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
+  if (!command.ok()) return absl::OkStatus();  // apply rejects it
+  const bool has_kinds = deps_.growth.has_roots() && IsNearQuota(body.size());
+  Write write{deps_.store.view(), has_kinds ? deps_.growth.roots() : nullptr, is_terminating};
+  std::visit([&](const auto& each) { write.Add(each); }, *command);
+  Charges charges;
+  const base::MutexLock lock(mutex_);
+  for (const kv::PutRequest* put : write.puts) PINTLE_RETURN_IF_ERROR(Charge(write, *put, charges));
+  // A write that apply will deny must not take another tenant's budget meanwhile.
+  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
+  if (done == nullptr || charges.empty() ||
+      !Authorize(write.view->auth(), caller, *command, no_keys).ok())
+    return absl::OkStatus();
+  for (const auto& [name, bytes] : charges) in_flight_[name] += bytes;
+  *done = [this, charges = std::move(charges), next = std::move(*done)](auto applied) mutable {
+    for (const auto& [name, bytes] : charges) {
+      const base::MutexLock held(mutex_);
+      if ((in_flight_[name] -= bytes) == 0) in_flight_.erase(name);
+    }
+    next(std::move(applied));
+  };
+  return absl::OkStatus();
+}
+
+absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put, Charges& charges) {
+  const auto kept = put.ignore_value ? SizeOfLiveKey(*write.view, put.key) : std::nullopt;
+  const int64_t bytes = kv::RoomFor(put) + (kept ? kept->live_bytes : 0);
+  const Charges& others = in_flight_;
+  const auto add = [&](const Charges::key_type& name, int64_t members) {
+    return members * (others.contains(name) ? others.at(name) : 0) + (charges[name] += bytes);
+  };
+  for (const Budget* each = FindBudget(put.key, budgets_); each != nullptr; each = each->parent) {
+    if (each->used_bytes + add({each, ""}, 1) > each->limit_bytes) return kv::ErrNoSpace();
+  }
+  const std::optional<KindKey> key = write.roots ? write.roots->Parse(put.key) : std::nullopt;
+  if (!key || key->is_essential()) return absl::OkStatus();
+  const int64_t quota = deps_.options.quota_bytes, used = deps_.store.size_bytes();
+  const auto members = static_cast<int64_t>(deps_.cluster.list()->members.size());
+  const int64_t uncounted =
+      std::clamp<int64_t>(UncountedBytes(), 0, static_cast<int64_t>(deps_.proposals.bytes()));
+  const int64_t burst = members * uncounted + add({nullptr, std::string(key->kind)}, members);
+  const std::shared_ptr<const SpaceRecord::State> state = deps_.record.Get();
+  const auto* const block = FindBlock(*state, put.key);
+  const bool fits =
+      used + burst < PercentOf(quota, kBurstPercent) || burst <= (quota - used) / kBurstShare;
+  if (block == nullptr && fits) return absl::OkStatus();
+  const int64_t since = block == nullptr ? write.view->revision() : block->revision();
+  const int percent = write.deletes
+                          ? kDeletionPercent
+                          : PercentAllowedFor(*write.view, put, since, write.is_terminating);
+  if (used + burst < PercentOf(quota, percent)) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      std::string(kv::ErrNoSpace().message()), ": the store has used ", 100 * used / quota,
+      "% of its quota, and ", block == nullptr ? key->Text() : block->name(),
+      block == nullptr ? " would take too much of the rest"
+                       : " have grown most, so they may not grow until there is space again"));
+}
+
+SpaceReport SpaceSharing::Report() const {
+  SpaceReport report = deps_.growth.Report();
+  for (const Budget& budget : budgets_)
+    report.budgets[absl::CHexEscape(budget.prefix)] = {budget.used_bytes, budget.limit_bytes};
+  return report;
+}
+
+}  // namespace pintle::server::replica

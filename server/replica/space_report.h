@@ -1,0 +1,25 @@
+// SpaceReport: what fills the store, for `pintle status` and the metrics. Its text is safe to
+// print.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace pintle::server::replica {
+
+// The steps on the way to the quota, in percent of it (docs/decisions/0045-full-store.md).
+inline constexpr int kTrackGrowthPercent = 50, kCompactEarlyPercent = 65, kNameGrowthPercent = 70,
+                     kNearlyFullPercent = 80, kBlockGrowthPercent = 85;
+
+constexpr int64_t PercentOf(int64_t bytes, int percent) { return bytes * percent / 100; }
+
+struct SpaceReport {
+  std::string fastest_growing{};       // a Kubernetes kind; empty below kNameGrowthPercent
+  std::vector<std::string> blocked{};  // the kinds that may not grow
+  std::map<std::string, std::pair<int64_t, int64_t>> budgets{};  // by prefix: used, and the limit
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,295 @@
+// Who is rejected when the store fills, on three members in virtual time.
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "kv/errors.h"
+#include "server/replica/space/kubernetes_keys.h"
+#include "tests/unit/server/replica/filling_cluster.h"
+
+namespace pintle::server::replica {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr char kReports[] = "/registry/t.example/reports/shop/";
+constexpr char kReportsName[] = "reports.t.example in the namespace shop";
+constexpr char kTerminating[] = R"({"metadata":{"deletionTimestamp":"2027-01-01T00:00:00Z"}})";
+
+class KindBlockTest : public FillingCluster {
+ protected:
+  void SetUp() override {
+    Start();
+    AddKubernetes();
+  }
+  void TearDown() override { EXPECT_THAT(view()->Alarms(), IsEmpty()); }
+};
+
+TEST_F(KindBlockTest, NamesTheKindAndThenRejectsOnlyIt) {
+  FillTo(69, kReports);
+  EXPECT_EQ(report().fastest_growing, "");
+  FillTo(70, kReports);
+  EXPECT_EQ(report().fastest_growing, kReportsName);
+
+  const absl::Status rejected = CreateUntilRejected(kReports);
+  EXPECT_TRUE(absl::IsResourceExhausted(rejected));
+  EXPECT_THAT(std::string(rejected.message()), HasSubstr(kReportsName));
+  EXPECT_EQ(percent_used(), 85);
+  for (size_t place = 0; place < 3; ++place) {
+    EXPECT_THAT(report(place).blocked, ElementsAre(kReportsName));
+    EXPECT_FALSE(Create(kReports, 1).ok());
+  }
+  for (const char* other :
+       {"/registry/t.example/reports/other/", "/registry/t.example/reports/shop2/",
+        "/registry/pods/shop/", "/registry/leases/shop/", "plain/"})
+    EXPECT_TRUE(Create(other).ok()) << other;
+}
+
+TEST_F(KindBlockTest, BlocksAllNamespacesIfNoneStandsOut) {
+  for (int i = 0; Create("/registry/events/n" + std::to_string(i % 7) + "/").ok();) ++i;
+  EXPECT_THAT(report().blocked, ElementsAre("events"));
+  EXPECT_FALSE(Create("/registry/events/new/", 1).ok());
+}
+
+TEST_F(KindBlockTest, BlocksWhatGrewLastAndNotWhatIsLargest) {
+  FillTo(80, "/registry/secrets/shop/");
+  CreateUntilRejected(kReports).IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+}
+
+TEST_F(KindBlockTest, ForgetsTheGrowthOfYesterday) {
+  FillTo(84, "/registry/secrets/shop/");
+  for (int hour = 0; hour < 8; ++hour) {
+    for (size_t place = 0; place < 3; ++place) cluster_.member(place).PassTime(absl::Hours(1));
+    cluster_.RunFor(absl::Seconds(1));
+  }
+  CreateUntilRejected(kReports).IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+}
+
+TEST_F(KindBlockTest, BlocksTheNextOnlyIfItMakesTheStoreGrow) {
+  while (Create(kReports, kPercent / 2).ok()) ASSERT_TRUE(Create("/registry/pods/shop/").ok());
+  FillTo(90, "/registry/leases/kube-node-lease/");
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+  CreateUntilRejected("/registry/configmaps/shop/").IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName, "configmaps in the namespace shop"));
+  EXPECT_TRUE(Create("/registry/pods/shop/").ok());
+}
+
+TEST_F(KindBlockTest, KeepsTheBlockOverARestartAndLiftsItWhenThereIsSpace) {
+  CreateUntilRejected(kReports).IgnoreError();
+  RestartAll();
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(Create(kReports, 1).ok());
+  DeleteAll(std::string(kReports) + "1");
+  CompactAll();
+  EXPECT_THAT(report().blocked, IsEmpty());
+  FillTo(84, kReports);
+  EXPECT_FALSE(CreateUntilRejected(kReports).ok());
+}
+
+TEST_F(KindBlockTest, LiftsTheBlockWhenTheQuotaIsRaisedOrRemoved) {
+  CreateUntilRejected(kReports).IgnoreError();
+  Start([](MemberOptions& options) { options.quota_bytes = kQuota / 10 * 11; });
+  EXPECT_THAT(report().blocked, IsEmpty());
+  CreateUntilRejected(kReports).IgnoreError();
+  Start([](MemberOptions& options) { options.quota_bytes = 0; });
+  EXPECT_THAT(report().blocked, IsEmpty());
+}
+
+TEST_F(KindBlockTest, RejectsARewriterAtTheSameSizeInEachCycle) {
+  FillTo(60, "/registry/secrets/shop/");
+  for (int cycle = 0; cycle < 10; ++cycle) {
+    while (Put("/registry/configmaps/shop/hot", kPercent).ok()) {
+    }
+    EXPECT_LE(percent_used(), 86);
+    EXPECT_THAT(report().blocked, ElementsAre("configmaps in the namespace shop"));
+    CompactAll();
+  }
+}
+
+TEST_F(KindBlockTest, PassesTheUpdatesOfADeletion) {
+  const std::string key = std::string(kReports) + "one";
+  ASSERT_TRUE(Put(key, 40).ok());
+  CreateUntilRejected(kReports).IgnoreError();
+  EXPECT_FALSE(Put(key, 41).ok());
+  EXPECT_FALSE(Put(key, 40).ok());
+  EXPECT_TRUE(Put(key, 39).ok());  // it has lost its owner
+  EXPECT_FALSE(Put(std::string(kReports) + "new", kTerminating).ok());
+  int steps = 0;
+  while (Put(key, kTerminating).ok()) ++steps;
+  EXPECT_EQ(steps, 15) << "an object that is stuck in its deletion must not fill the store";
+  DeleteAll(key);
+}
+
+TEST_F(KindBlockTest, PassesSmallChangesOfEncryptedObjects) {
+  const std::string key = std::string(kReports) + "one", sealed = "k8s:enc:aesgcm:v1:a:";
+  ASSERT_TRUE(Put(key, sealed).ok());
+  CreateUntilRejected(kReports).IgnoreError();
+  EXPECT_FALSE(Put(key, sealed + std::string(3000, 'x')).ok());
+  EXPECT_TRUE(Put(key, sealed).ok());
+  EXPECT_FALSE(Put(key, sealed).ok());
+  EXPECT_TRUE(Put(key, sealed + "deleted").ok());
+}
+
+TEST_F(KindBlockTest, BoundsTheWritesInFlightOnAllMembers) {
+  FillTo(45, "/registry/secrets/shop/");
+  std::vector<Outcome> outcomes;
+  for (size_t i = 0; i < 90; ++i)
+    outcomes.push_back(SendPut(kReports + std::to_string(i), std::string(kPercent, 'v'), i % 3));
+  EXPECT_TRUE(Create("/registry/pods/shop/").ok());
+  EXPECT_GT(std::ranges::count_if(outcomes, [&](const auto& each) { return Await(each).ok(); }),
+            30);
+  EXPECT_LT(percent_used(), 98);
+}
+
+// Any number of writers, of any size and in any order, leave space for a Lease.
+TEST_F(KindBlockTest, RaisesNoAlarmForRandomWriters) {
+  SeededRandom random(7);
+  for (int round = 0; round < 150; ++round) {
+    std::vector<Outcome> outcomes;
+    for (uint64_t left = 1 + random.Below(6); left > 0; --left) {
+      const std::string key = "/registry/kind" + std::to_string(random.Below(3)) + "/n" +
+                              std::to_string(random.Below(3)) + "/" +
+                              std::to_string(random.Below(9));
+      outcomes.push_back(
+          SendPut(key, std::string(random.Below(2 * kPercent), 'v'), random.Below(3)));
+    }
+    for (const Outcome& each : outcomes) ASSERT_NE(Await(each), kv::ErrNoSpace()) << round;
+    if (random.OneIn(70)) CompactAll();
+  }
+  EXPECT_GE(percent_used(), 85);
+  EXPECT_TRUE(Create("/registry/leases/kube-node-lease/", 100).ok());
+}
+
+using SpaceSharingTest = FillingCluster;
+
+TEST_F(SpaceSharingTest, FindsClustersUnderOtherPrefixes) {
+  Start();
+  AddKubernetes("/tenants/a");
+  AddKubernetes("/tenants/b");
+  CreateUntilRejected("/tenants/b/pods/shop/").IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre("pods in the namespace shop under /tenants/b"));
+  EXPECT_TRUE(Create("/tenants/a/pods/shop/").ok());
+}
+
+TEST_F(SpaceSharingTest, LeavesPlainKeysToTheQuota) {
+  Start();
+  EXPECT_EQ(CreateUntilRejected("/registry/pods/shop/"), kv::ErrNoSpace());
+  EXPECT_EQ(percent_used(), 99);
+  EXPECT_EQ(view()->Alarms().size(), 1);
+}
+
+TEST_F(SpaceSharingTest, BlocksWithoutARecordWhileThePreviousReleaseMayReturn) {
+  VirtualMember member(raft::MemberId(1), {raft::MemberId(1)}, /*seed=*/1, {});
+  member.RunRelease(kFeatureLevel);
+  member.Configure([](MemberOptions& options) { options.quota_bytes = kQuota; });
+  member.Start();
+  const auto put = [&](const std::string& key) {
+    etcdserverpb::PutRequest request;
+    request.set_key(key);
+    request.set_value(std::string(kPercent, 'v'));
+    absl::Status status = absl::UnknownError("no response");
+    member.Propose(RequestKind::kPut, request.SerializeAsString(),
+                   [&](const auto& applied) { status = applied.status(); });
+    for (int tick = 0; tick < 40; ++tick) {
+      member.PassTime(absl::Milliseconds(10));
+      member.Tick();
+      member.WriteLog();
+      member.ApplyBatch();
+    }
+    return status;
+  };
+  ASSERT_TRUE(put("/registry/namespaces/default").ok());
+  for (int i = 0; put(kReports + std::to_string(i)).ok();) ++i;
+  EXPECT_EQ(member.whole().feature_level(), kRollbackFeatureLevel);
+  EXPECT_THAT(member.whole().space_report().blocked, ElementsAre(kReportsName));
+  EXPECT_FALSE(member.store().GetMeta("space").has_value());
+}
+
+TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
+  Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 10'000}, {"b/", 10'000}}; });
+  EXPECT_EQ(CreateUntilRejected("a/"), kv::ErrNoSpace());
+  EXPECT_THAT(report().budgets["a/"].first, testing::AllOf(testing::Gt(8500), testing::Le(10'000)));
+  EXPECT_TRUE(Create("b/").ok());
+  EXPECT_TRUE(Create("a").ok());
+  EXPECT_THAT(view()->Alarms(), IsEmpty());
+
+  etcdserverpb::TxnRequest txn;
+  auto& nested = *txn.add_failure()->mutable_request_txn()->add_success()->mutable_request_put();
+  nested.set_key("a/nested");
+  nested.set_value(std::string(2000, 'v'));
+  EXPECT_EQ(Await(Send(RequestKind::kTxn, txn, 0)), kv::ErrNoSpace());
+
+  ASSERT_TRUE(Put("b/large", 6000).ok());
+  etcdserverpb::PutRequest copy;
+  copy.set_key("b/large");
+  copy.set_ignore_value(true);
+  EXPECT_EQ(Await(Send(RequestKind::kPut, copy, 0)), kv::ErrNoSpace());
+
+  DeleteAll("a/");
+  EXPECT_FALSE(Create("a/", 2000).ok()) << "history counts";
+  CompactAll();
+  std::vector<Outcome> outcomes;
+  for (int i = 0; i < 20; ++i) outcomes.push_back(SendPut("a/x", std::string(2000, 'v'), 1));
+  EXPECT_EQ(std::ranges::count_if(outcomes, [&](const auto& each) { return Await(each).ok(); }), 4);
+}
+
+TEST_F(SpaceSharingTest, CountsNestedBudgetsAsAScanDoes) {
+  const std::vector<std::string> prefixes = {"a", "aa", "aab", "ab", "abb", "ba"};
+  Start([prefixes](MemberOptions& options) {
+    for (const std::string& prefix : prefixes) options.prefix_budgets[prefix] = kQuota;
+  });
+  SeededRandom random(3);
+  for (int step = 0; step < 300; ++step) {
+    std::string key;
+    for (uint64_t left = 1 + random.Below(4); left > 0; --left) key += "abc"[random.Below(3)];
+    if (random.OneIn(8)) DeleteAll(key);
+    if (random.OneIn(40)) CompactAll();
+    if (random.OneIn(100)) RestartAll();
+    ASSERT_TRUE(Put(key, random.Below(200)).ok());
+    std::map<std::string, int64_t> scanned;
+    view()->VisitSizes("", 0, [&](const kv::KeySize& size) {
+      for (const std::string& prefix : prefixes)
+        scanned[prefix] += size.key.starts_with(prefix) ? size.live_bytes + size.history_bytes : 0;
+      return true;
+    });
+    for (const auto& [prefix, bytes] : report().budgets)
+      ASSERT_EQ(bytes.first, scanned[prefix]) << prefix << " at step " << step;
+  }
+}
+
+TEST(KubernetesRoots, TellsTheKindAndTheNamespace) {
+  const KubernetesRoots roots{.prefixes = {"/a.b/", "/registry/"}};
+  const std::map<std::string, std::string> names = {
+      {"/registry/pods/shop/web", "pods in the namespace shop"},
+      {"/registry/clusterroles/system:a.b", "clusterroles"},
+      {"/registry/services/specs/shop/web", "services/specs in the namespace shop"},
+      {"/registry/t.example/boxes/one", "boxes.t.example"},
+      {"/a.b/pods/\x1b/web", "pods in the namespace \\x1b under /a.b"},
+      {"/registry/health", ""},
+      {"/registry//x", ""},
+      {"/registry/t.example/", ""},
+      {"/registry2/pods/shop/web", ""}};
+  for (const auto& [key, name] : names) {
+    const std::optional<KindKey> parsed = roots.Parse(key);
+    EXPECT_EQ(parsed ? parsed->Text() : "", name) << key;
+  }
+}
+
+TEST(IsTerminating, ReadsJsonAndProtobuf) {
+  const auto protobuf = [](char tag) {
+    return std::string("k8s\0\x12\x06\x0a\x04", 8) + tag + "\x02\x08\x01";
+  };
+  EXPECT_EQ(IsTerminating(kTerminating), true);
+  EXPECT_EQ(IsTerminating(R"({"data":{"a":"{\"deletionTimestamp\":\"x\"}"}})"), false);
+  EXPECT_EQ(IsTerminating(protobuf(9 << 3 | 2)), true);
+  EXPECT_EQ(IsTerminating(protobuf(8 << 3 | 2)), false);
+  EXPECT_EQ(IsTerminating("k8s:enc:aescbc:v1:a:"), std::nullopt);
+}
+
+}  // namespace
+}  // namespace pintle::server::replica
