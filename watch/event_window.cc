@@ -9,12 +9,17 @@
 
 namespace pintle::watch {
 
-const EventRef& EventWindow::Slot::Share() const {
-  if (shared != nullptr) return shared;
-  return shared = std::allocate_shared<kv::Event>(
-             base::PoolAllocator<kv::Event>(),
-             kv::Event{event.type, event.revision, event.key.ShallowCopy(), event.kv,
-                       event.create_revision, event.previous});
+EventRef EventWindow::Share(size_t index) const {
+  const auto copy = [](const kv::Event& event) -> EventRef {
+    return std::allocate_shared<kv::Event>(
+        base::PoolAllocator<kv::Event>(),
+        kv::Event{event.type, event.revision, event.key.ShallowCopy(), event.kv,
+                  event.create_revision, event.previous});
+  };
+  if (index >= events_.size()) return copy(EventAt(index));
+  const Slot& slot = events_[index];
+  if (slot.shared == nullptr) slot.shared = copy(slot.event);
+  return slot.shared;
 }
 
 void EventWindow::StartAt(int64_t revision) {
@@ -22,14 +27,15 @@ void EventWindow::StartAt(int64_t revision) {
 }
 
 void EventWindow::Reset(int64_t revision) {
-  first_position_ += events_.size();
+  first_position_ += size();
   events_.clear();
+  large_batch_ = std::vector<kv::Event>();
   bytes_ = 0;
   revision_ = revision;
   first_revision_ = revision + 1;
 }
 
-EventWindow::Position EventWindow::Append(std::span<kv::Event> events, int64_t revision,
+EventWindow::Position EventWindow::Append(std::vector<kv::Event> events, int64_t revision,
                                           size_t max_bytes) {
   PINTLE_CHECK(events.empty() || events.front().revision.main > revision_,
                "events are published once and in order");
@@ -38,29 +44,34 @@ EventWindow::Position EventWindow::Append(std::span<kv::Event> events, int64_t r
     first_revision_ = events.empty() ? revision + 1 : events.front().revision.main;
   }
   const Position position = first_position_ + events_.size();
-  for (kv::Event& event : events) {
-    bytes_ += MemoryOf(event);
-    events_.push_back({std::move(event), nullptr});
+  for (const kv::Event& event : events) bytes_ += MemoryOf(event);
+  if (events.size() > max_bytes / kv::kEventOverheadBytes) {
+    large_batch_ = std::move(events);
+  } else {
+    for (kv::Event& event : events) events_.push_back({std::move(event), nullptr});
   }
   revision_ = std::max(revision_, revision);
   return position;
 }
 
+// Leaves large_batch_ empty.
 void EventWindow::Evict(size_t max_bytes) {
-  while (bytes_ > max_bytes && !events_.empty()) {
-    const int64_t leaving = events_.front().event.revision.main;
-    while (!events_.empty() && events_.front().event.revision.main == leaving) {
-      bytes_ -= MemoryOf(events_.front().event);
-      events_.pop_front();
-      ++first_position_;
-    }
+  size_t gone = 0;
+  while (bytes_ > max_bytes && gone < size()) {
+    const int64_t leaving = EventAt(gone).revision.main;
+    while (gone < size() && EventAt(gone).revision.main == leaving)
+      bytes_ -= MemoryOf(EventAt(gone++));
     first_revision_ = leaving + 1;
   }
+  first_position_ += gone;
+  for (; gone > 0 && !events_.empty(); --gone) events_.pop_front();
+  std::vector<kv::Event> large = std::exchange(large_batch_, {});
+  for (size_t i = gone; i < large.size(); ++i) events_.push_back({std::move(large[i]), nullptr});
 }
 
 EventRef EventWindow::At(Position position) const {
-  if (position < first_position_ || position - first_position_ >= events_.size()) return nullptr;
-  return events_[position - first_position_].Share();
+  if (position < first_position_ || position - first_position_ >= size()) return nullptr;
+  return Share(position - first_position_);
 }
 
 Missed EventWindow::Scan(const kv::ChangeFilter& filter, const kv::EventScan& scan,
@@ -69,8 +80,8 @@ Missed EventWindow::Scan(const kv::ChangeFilter& filter, const kv::EventScan& sc
   size_t seen = 0;
   size_t bytes = 0;
   size_t revision_bytes = 0;
-  for (auto it = LowerBound(scan.from); it != events_.end(); ++it, ++seen) {
-    const kv::Event& event = it->event;
+  for (size_t at = LowerBound(scan.from); at < size(); ++at, ++seen) {
+    const kv::Event& event = EventAt(at);
     if (std::exchange(missed.next, event.revision.main) != event.revision.main) {
       if (seen >= max_events || bytes > scan.max_bytes) return missed;
       revision_bytes = 0;
@@ -83,29 +94,29 @@ Missed EventWindow::Scan(const kv::ChangeFilter& filter, const kv::EventScan& sc
     if (missed.cut) return missed;
     bytes += MemoryOf(event);
     revision_bytes += MemoryOf(event);
-    missed.events.push_back(it->Share());
+    missed.events.push_back(Share(at));
   }
   missed.next = revision_ + 1;
   return missed;
 }
 
-size_t EventWindow::CountFrom(int64_t from) const {
-  return static_cast<size_t>(events_.end() - LowerBound({from, 0}));
-}
+size_t EventWindow::CountFrom(int64_t from) const { return size() - LowerBound({from, 0}); }
 
 EventRef EventWindow::Find(kv::Revision revision) const {
-  const auto it = LowerBound(revision);
-  return it != events_.end() && it->event.revision == revision ? it->Share() : nullptr;
+  const size_t at = LowerBound(revision);
+  return at < size() && EventAt(at).revision == revision ? Share(at) : nullptr;
 }
 
 kv::EncodedKeyValue EventWindow::Record(kv::Revision revision) const {
-  const auto it = LowerBound(revision);
-  return it != events_.end() && it->event.revision == revision ? it->event.kv : nullptr;
+  const size_t at = LowerBound(revision);
+  return at < size() && EventAt(at).revision == revision ? EventAt(at).kv : nullptr;
 }
 
-std::deque<EventWindow::Slot>::const_iterator EventWindow::LowerBound(kv::Revision revision) const {
-  return std::ranges::lower_bound(events_, revision, {},
-                                  [](const Slot& slot) { return slot.event.revision; });
+size_t EventWindow::LowerBound(kv::Revision revision) const {
+  const auto slot = std::ranges::lower_bound(events_, revision, {},
+                                             [](const Slot& each) { return each.event.revision; });
+  const auto event = std::ranges::lower_bound(large_batch_, revision, {}, &kv::Event::revision);
+  return static_cast<size_t>((slot - events_.begin()) + (event - large_batch_.begin()));
 }
 
 }  // namespace pintle::watch

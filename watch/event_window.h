@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <span>
 #include <vector>
 
 #include "kv/read_view.h"
@@ -42,8 +41,8 @@ class EventWindow {
   void Reset(int64_t revision);
 
   // Whole revisions, in order, newer than everything here, without a gap. What was here before
-  // stays within `max_bytes`. Takes the events, and returns the position of the first.
-  Position Append(std::span<kv::Event> events, int64_t revision, size_t max_bytes);
+  // stays within `max_bytes`. Returns the position of the first.
+  Position Append(std::vector<kv::Event> events, int64_t revision, size_t max_bytes);
 
   // Everything in [first_revision(), revision()] is here. -1 before StartAt and Append.
   int64_t first_revision() const { return first_revision_; }
@@ -52,9 +51,7 @@ class EventWindow {
 
   EventRef At(Position position) const;  // null when it has left
   // Of the last Append, and valid until the next Append or Reset.
-  const kv::Event& Peek(Position position) const {
-    return events_[position - first_position_].event;
-  }
+  const kv::Event& Peek(Position position) const { return EventAt(position - first_position_); }
 
   // Like kv::ReadView::ScanEvents, but only matching events count for `max_bytes`. It also stops
   // after the revision in which it has looked at `max_events`. `from` >= first_revision().
@@ -68,16 +65,23 @@ class EventWindow {
  private:
   // An event that nobody watches gets no allocation of its own.
   struct Slot {
-    const EventRef& Share() const;
-
     kv::Event event;
     mutable EventRef shared;
   };
 
-  std::deque<Slot>::const_iterator LowerBound(kv::Revision revision) const;
+  // An index counts from the oldest event, through events_ and then large_batch_.
+  size_t size() const { return events_.size() + large_batch_.size(); }
+  const kv::Event& EventAt(size_t index) const {
+    return index < events_.size() ? events_[index].event : large_batch_[index - events_.size()];
+  }
+  EventRef Share(size_t index) const;
+  size_t LowerBound(kv::Revision revision) const;
   void Evict(size_t max_bytes);
 
   std::deque<Slot> events_;
+  // The last Append, if it has more events than the window holds. Slots and shared copies would
+  // almost double the memory that a large deletion takes.
+  std::vector<kv::Event> large_batch_;
   Position first_position_ = 0;
   int64_t first_revision_ = -1;
   int64_t revision_ = -1;

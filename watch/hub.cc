@@ -23,8 +23,11 @@ class HubImpl final : public Hub {
         return audience.unwatched.swap(events);
       }
       const EventWindow::Position position = core_->window.With([&](EventWindow& window) {
-        const EventWindow::Position first = window.Append(events, revision, core_->window_bytes);
-        for (size_t i = 0; i < events.size(); ++i) appended_.push_back(&window.Peek(first + i));
+        const size_t count = events.size();
+        const EventWindow::Position first =
+            window.Append(std::move(events), revision, core_->window_bytes);
+        appended_.reserve(count);
+        for (size_t i = 0; i < count; ++i) appended_.push_back(&window.Peek(first + i));
         return first;
       });
       for (size_t i = 0; i < appended_.size(); ++i) {

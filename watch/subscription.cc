@@ -38,9 +38,10 @@ int64_t HubSubscription::Begin(Audience& audience) {
   const auto view = core_->views();
   const int64_t compacted = view->compact_revision();
   const int64_t revision = core_->window.With([&](EventWindow& window) {
-    if (!audience.unwatched.empty())
-      window.Append(audience.unwatched, audience.offered_revision, core_->window_bytes);
-    audience.unwatched.clear();
+    if (!audience.unwatched.empty()) {
+      window.Append(std::exchange(audience.unwatched, {}), audience.offered_revision,
+                    core_->window_bytes);
+    }
     window.StartAt(view->revision());
     return window.revision();
   });
