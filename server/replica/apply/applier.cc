@@ -51,13 +51,15 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   kApplyThread.Check();
   events_.clear();
   events_.reserve(entries.size());
+  event_bytes_ = 0;
   answers_.clear();
   checkpoints_.clear();
   compacted_.clear();
   no_op_term_ = raft::Term();
   raised_revision_ = false;
   size_t applied = 0;
-  for (; applied < entries.size() && ApplyOne(entries[applied], pace); ++applied) {
+  for (; applied < entries.size() && !batch_was_full() && ApplyOne(entries[applied], pace);
+       ++applied) {
     constexpr size_t kAhead = 3;
     if (applied + kAhead < entries.size()) base::Prefetch(entries[applied + kAhead].bytes());
     EndEntry(entries[applied].id);
@@ -208,6 +210,7 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   } else {
     timer_.Failed();
   }
+  for (size_t i = earlier_events; i < events_.size(); ++i) event_bytes_ += MemoryOf(events_[i]);
   const bool has_written = events_.size() > earlier_events;
   if (has_written) {
     const std::string_view author = AuthorOf(proposal);

@@ -82,6 +82,12 @@ class Applier {
   enum class Pace { kQuick, kAll };
   // `entries`: not empty, following on what was applied before. Returns how many are applied.
   absl::StatusOr<size_t> Apply(std::span<const raft::Entry> entries, Pace pace);
+  // The last Apply ended because of the memory that its changes take. Small entries can each delete
+  // many keys or copy large values, and one batch of them would hold it all at once.
+  bool batch_was_full() const {
+    constexpr size_t kMaxBatchBytes = size_t{32} << 20;
+    return event_bytes_ >= kMaxBatchBytes;
+  }
 
   // One slice of compaction's physical side; true while there is more. At its end, who asked for a
   // physical compaction is answered.
@@ -123,6 +129,7 @@ class Applier {
   ApplyTimer timer_;
   // Of the batch under way.
   std::vector<kv::Event> events_;
+  size_t event_bytes_ = 0;
   std::vector<Answer> answers_;  // to this member's requests
   std::vector<uint64_t> answer_ids_;
   std::vector<Checkpoint> checkpoints_;

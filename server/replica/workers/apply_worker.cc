@@ -96,17 +96,18 @@ bool ApplyWorker::Step(bool compact) {
 void ApplyWorker::ApplyWaiting() {
   bool applied = true;
   while (applied && !waiting_.empty() && !MustWait()) {
-    applied = ApplyJobOf(waiting_.front());
-    if (applied) waiting_.pop_front();
+    const Progress progress = ApplyJobOf(waiting_.front());
+    applied = progress != Progress::kWaitsForRepair;
+    if (progress == Progress::kDone) waiting_.pop_front();
   }
   if (deps_.counters.apply_waits_for_repair.exchange(!applied) || applied) return;
   base::LogWarning("log entry {} needs an unreadable record, and waits for its repair",
                    waiting_.front().entries.front().id.index.value());
 }
 
-// False: the rest of `job` waits for a repair.
-bool ApplyWorker::ApplyJobOf(ApplyJob& job) {
-  if (deps_.apply_progress.Drops(job)) return true;
+// Unless it is done, `job` keeps the entries that are left.
+ApplyWorker::Progress ApplyWorker::ApplyJobOf(ApplyJob& job) {
+  if (deps_.apply_progress.Drops(job)) return Progress::kDone;
   base::FaultPoint("apply.before_batch");
   std::span<const raft::Entry> rest(job.entries);
   while (!rest.empty()) {
@@ -117,11 +118,11 @@ bool ApplyWorker::ApplyJobOf(ApplyJob& job) {
     rest = rest.subspan(applied);
     if (applied < size) {
       job.entries.erase(job.entries.begin(), job.entries.end() - std::ssize(rest));
-      return false;
+      return deps_.applier.batch_was_full() ? Progress::kBatchWasFull : Progress::kWaitsForRepair;
     }
     if (IsHashCheck(*last)) deps_.freezer.BeginContentCheck(last->id.index);
   }
-  return true;
+  return Progress::kDone;
 }
 
 // How many it has applied (Applier::Pace).

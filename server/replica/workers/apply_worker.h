@@ -73,10 +73,12 @@ class ApplyWorker {
   void WriteFailed(std::weak_ptr<storage::WriteBehind> queue, const absl::Status& why);
 
  private:
+  enum class Progress { kDone, kBatchWasFull, kWaitsForRepair };
+
   bool MustWait();
   bool ApplyHere(ApplyJob& job);
   void ApplyWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
-  bool ApplyJobOf(ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
+  Progress ApplyJobOf(ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
   size_t ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
 
