@@ -22,6 +22,7 @@ pintle_library(pintle_kv
     mvcc/past_counts.cc
     mvcc/quick.cc
     mvcc/read_planner.cc
+    mvcc/request_cost.cc
     mvcc/selection.cc
     mvcc/store_impl.cc
     mvcc/store_load.cc

@@ -60,6 +60,38 @@ absl::Status ErrNoSpace() {
 absl::Status ErrCorrupt() { return absl::DataLossError("etcdserver: corrupt cluster"); }
 absl::Status ErrTooManyAlarms() { return absl::ResourceExhaustedError("pintle: too many alarms"); }
 
+absl::Status ErrResponseTooLarge() {
+  return absl::ResourceExhaustedError(
+      "pintle: the response would exceed the member's memory limit: read fewer keys at a time, or "
+      "raise --memory-limit-bytes");
+}
+absl::Status ErrDeletionTooLarge(int64_t fitting_keys) {
+  return absl::ResourceExhaustedError(
+      absl::StrCat("pintle: the deletion would exceed the member's memory limit: delete at most ",
+                   fitting_keys, " keys at a time, or raise --memory-limit-bytes"));
+}
+absl::Status ErrTxnTooLarge() {
+  return absl::ResourceExhaustedError(
+      "pintle: the values that the request returns or keeps would exceed the member's memory "
+      "limit: split it, or raise --memory-limit-bytes");
+}
+absl::Status ErrTxnReadsTooMuch() {
+  return absl::ResourceExhaustedError(
+      "pintle: the transaction's compares and ranges cover too much data: split it, or use smaller "
+      "ranges");
+}
+absl::Status ErrLeaseFull() {
+  return absl::ResourceExhaustedError(
+      "pintle: with more keys, the lease's expiry could exceed the member's memory limit: use "
+      "another lease, or raise --memory-limit-bytes");
+}
+absl::Status ErrRevocationTooLarge(int64_t fitting_keys) {
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "pintle: revoking the lease would exceed the member's memory limit: before it expires, "
+      "delete its keys, at most ",
+      fitting_keys, " at a time, or raise --memory-limit-bytes"));
+}
+
 absl::Status ErrApplyMustWait(const absl::Status& cause) {
   return absl::AbortedError(cause.message());
 }

@@ -28,6 +28,15 @@ absl::Status ErrNoSpace();        // RESOURCE_EXHAUSTED  etcdserver: mvcc: datab
 absl::Status ErrCorrupt();        // DATA_LOSS           etcdserver: corrupt cluster
 absl::Status ErrTooManyAlarms();  // RESOURCE_EXHAUSTED  pintle: too many alarms
 
+// RESOURCE_EXHAUSTED, for a request that is rejected because of its cost. Never a command's
+// outcome.
+absl::Status ErrResponseTooLarge();
+absl::Status ErrDeletionTooLarge(int64_t fitting_keys);
+absl::Status ErrTxnTooLarge();
+absl::Status ErrTxnReadsTooMuch();
+absl::Status ErrLeaseFull();
+absl::Status ErrRevocationTooLarge(int64_t fitting_keys);
+
 // ABORTED, and never a command's outcome: apply needs a record that it cannot read now. Nothing has
 // changed, and the same command must be applied again.
 absl::Status ErrApplyMustWait(const absl::Status& cause);

@@ -19,6 +19,7 @@ namespace pintle::kv {
 struct ReadLimits {
   int64_t steps = INT64_MAX;     // index entries visited; beyond them, it fails with CANCELLED
   size_t work_bytes = SIZE_MAX;  // as ReadPlan counts them; the rest is left to a plan
+  size_t peak_bytes = SIZE_MAX;  // of the whole response; beyond them, ErrResponseTooLarge
 };
 
 class ReadPlan {

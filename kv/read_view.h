@@ -83,7 +83,7 @@ class ReadView {
   virtual int64_t compact_revision() const = 0;  // -1 before the first compaction
   virtual Sequence sequence() const = 0;         // what had been applied
 
-  // All of etcd's Range. Errors: ErrCompacted, ErrFutureRevision.
+  // All of etcd's Range. Errors: ErrCompacted, ErrFutureRevision, ErrResponseTooLarge.
   absl::StatusOr<RangeResult> Range(const RangeRequest& request) const {
     ReadPlanPtr none;
     return Plan(request, {}, none);
@@ -163,6 +163,11 @@ class ReadView {
 
   // Users, roles and whether they count. Lives as long as the view.
   virtual const auth::AuthState& auth() const = 0;
+
+  // Whether a command may be proposed: RESOURCE_EXHAUSTED if applying it to this state would take
+  // too much memory or time (mvcc/request_cost.h). Otherwise the bytes that its ReadPlan would
+  // hold. Reads no disk.
+  virtual absl::StatusOr<int64_t> CheckCost(const Command& command) const = 0;
 
   // Above 0: the key index was loaded around unreadable records of unknown keys, up to this
   // revision. Reads that they could affect fail (mvcc/unknown_keys.h), and LeaseKeys may be

@@ -46,6 +46,8 @@ struct StoreOptions {
   // A reader came upon bytes that are not what the store wrote (it gets DATA_LOSS). Any thread; not
   // called for a content that has been replaced.
   std::function<void(const absl::Status&)> on_damage = [](const absl::Status&) {};
+  // Of the whole member. It decides which requests ReadView rejects, and nothing in apply.
+  int64_t memory_limit_bytes = int64_t{1} << 50;
 };
 
 class Store {

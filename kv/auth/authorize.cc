@@ -65,10 +65,11 @@ class Rights {
   }
 
   absl::Status MayUseLease(LeaseId id) const {
-    if (!id || state_.CheckRoot(caller_).ok()) return absl::OkStatus();
+    if (!id || id == allowed_lease_ || state_.CheckRoot(caller_).ok()) return absl::OkStatus();
     for (const std::string& key : keys_of_(id)) {
       PINTLE_RETURN_IF_ERROR(state_.CheckWrite(caller_, {key, ""}));
     }
+    allowed_lease_ = id;
     return absl::OkStatus();
   }
 
@@ -85,6 +86,7 @@ class Rights {
   const AuthState& state_;
   const Caller& caller_;
   const KeysOfLease keys_of_;
+  mutable LeaseId allowed_lease_;  // or each put of a transaction would check all its keys again
 };
 
 }  // namespace

@@ -188,9 +188,11 @@ class CowTree {
   }
 
   static int64_t CountLive(Root root, const KeyBounds& bounds) {
-    if (bounds.empty()) return 0;
-    const int64_t end = bounds.unbounded ? Sum(root.node).live : Rank(root.node, bounds.last);
-    return end - Rank(root.node, bounds.first);
+    return Count<Visiting::kLive>(root, bounds);
+  }
+  // Only an estimate in an older root, whose counts Replace may be raising.
+  static int64_t CountDirty(Root root, const KeyBounds& bounds) {
+    return std::max<int64_t>(0, Count<Visiting::kDirty>(root, bounds));
   }
 
   // Calls `visit(const Entry&)` in key order until it returns false; false when it did.
@@ -198,6 +200,31 @@ class CowTree {
   static bool Walk(Root root, const KeyBounds& bounds, Visit&& visit) {
     if (bounds.empty()) return true;
     return WalkIn<kWhich>(root, bounds, /*check_first=*/true, visit);
+  }
+
+  // The same from the last key to the first.
+  template <Visiting kWhich, typename Visit>
+  static bool WalkBackward(Root root, const KeyBounds& bounds, Visit&& visit) {
+    static_assert(kWhich == Visiting::kAll || kWhich == Visiting::kLive);
+    if (bounds.empty()) return true;
+    if (root.node->leaf) {
+      const Leaf* const leaf = AsLeaf(root.node);
+      for (uint64_t mask = MaskOf<kWhich>(leaf, bounds, /*check_first=*/true); mask != 0;) {
+        const int at = kLeafSize - 1 - std::countl_zero(mask);
+        if (!visit(*VersionAt(leaf, at, root.revision))) return false;
+        mask &= Below(at);
+      }
+      return true;
+    }
+    const Inner* const inner = AsInner(root.node);
+    const int first = ChildFor(inner, bounds.first);
+    const int last = bounds.unbounded ? inner->size - 1 : ChildFor(inner, bounds.last);
+    for (int i = last; i >= first; --i) {
+      const Child& child = inner->children[i];
+      if (kWhich == Visiting::kLive && child.counts.live == 0) continue;
+      if (!WalkBackward<kWhich>({child.node, root.revision}, bounds, visit)) return false;
+    }
+    return true;
   }
 
   // Ends the process when the tree is not one: for tests.
@@ -396,17 +423,31 @@ class CowTree {
 
   static uint64_t Below(int bit) { return bit >= 64 ? ~uint64_t{0} : (uint64_t{1} << bit) - 1; }
 
-  // Live entries with a key < `key`.
+  template <Visiting kWhich>
+  static uint32_t Pick(const Counts& counts) {
+    return kWhich == Visiting::kLive ? counts.live : Load(counts.dirty);
+  }
+
+  template <Visiting kWhich>
+  static int64_t Count(Root root, const KeyBounds& bounds) {
+    if (bounds.empty()) return 0;
+    const int64_t end =
+        bounds.unbounded ? Pick<kWhich>(Sum(root.node)) : Rank<kWhich>(root.node, bounds.last);
+    return end - Rank<kWhich>(root.node, bounds.first);
+  }
+
+  // Live or dirty entries with a key < `key`.
+  template <Visiting kWhich>
   static int64_t Rank(const Node* node, std::string_view key) {
     int64_t rank = 0;
     while (!node->leaf) {
       const Inner* inner = AsInner(node);
       const int at = ChildFor(inner, key);
-      for (int i = 0; i < at; ++i) rank += inner->children[i].counts.live;
+      for (int i = 0; i < at; ++i) rank += Pick<kWhich>(inner->children[i].counts);
       node = inner->children[at].node;
     }
-    const Leaf* leaf = AsLeaf(node);
-    return rank + std::popcount(leaf->live & Below(LowerBound(leaf, key)));
+    const KeyBounds before{.first = {}, .last = key, .unbounded = false};
+    return rank + std::popcount(MaskOf<kWhich>(AsLeaf(node), before, /*check_first=*/false));
   }
 
   template <Visiting kWhich, typename Visit>
@@ -427,15 +468,20 @@ class CowTree {
     return true;
   }
 
-  template <Visiting kWhich, typename Visit>
-  static bool WalkLeaf(Root subtree, const KeyBounds& bounds, bool check_first, Visit&& visit) {
-    const Leaf* const leaf = AsLeaf(subtree.node);
+  template <Visiting kWhich>
+  static uint64_t MaskOf(const Leaf* leaf, const KeyBounds& bounds, bool check_first) {
     uint64_t mask = Below(leaf->size);
     if (kWhich == Visiting::kLive) mask = leaf->live;
     if (kWhich == Visiting::kDirty) mask = Load(leaf->dirty);
     if (check_first) mask &= ~Below(LowerBound(leaf, bounds.first));
     if (!bounds.unbounded) mask &= Below(LowerBound(leaf, bounds.last));
-    for (; mask != 0; mask &= mask - 1) {
+    return mask;
+  }
+
+  template <Visiting kWhich, typename Visit>
+  static bool WalkLeaf(Root subtree, const KeyBounds& bounds, bool check_first, Visit&& visit) {
+    const Leaf* const leaf = AsLeaf(subtree.node);
+    for (uint64_t mask = MaskOf<kWhich>(leaf, bounds, check_first); mask != 0; mask &= mask - 1) {
       if (!visit(*VersionAt(leaf, std::countr_zero(mask), subtree.revision))) return false;
     }
     return true;

@@ -6,6 +6,16 @@
 #include "base/check.h"
 
 namespace pintle::kv {
+namespace {
+
+int64_t FootprintOf(const KeyEntry& entry) {
+  constexpr size_t kLeafAndAllocatorBytes = 24;
+  const Past past = entry.past();
+  const size_t array_bytes = past.only != nullptr ? 0 : past.count * sizeof(OldVersion);
+  return static_cast<int64_t>(entry.bytes() + array_bytes + kLeafAndAllocatorBytes);
+}
+
+}  // namespace
 
 KeyBounds BoundsOf(const KeyRange& range) {
   return {.first = range.key, .last = range.end, .unbounded = range.to_the_end()};
@@ -33,13 +43,23 @@ void KeyIndex::Retire(OldVersions* versions) {
   if (versions != nullptr) reclaimer_.Retire(versions, &OldVersions::Free);
 }
 
+void KeyIndex::Fill(std::span<KeyEntry* const> entries) {
+  for (const KeyEntry* entry : entries) bytes_ += FootprintOf(*entry);
+  tree_.Fill(entries);
+}
+
 void KeyIndex::Add(std::string_view key, const KeyEntry* current, const NewVersion& version) {
   PINTLE_CHECK(has_found_ && found_.entry() == current, "Find comes before Add");
-  if (current == nullptr) return tree_.Put(KeyEntry::New(key, version));
+  if (current == nullptr) {
+    KeyEntry* const first = KeyEntry::New(key, version);
+    bytes_ += FootprintOf(*first);
+    return tree_.Put(first);
+  }
   PINTLE_CHECK(current->revision() < version.revision, "a key's revisions only grow");
   // Slots behind an entry's past are seen by no reader of any root, because only the newest entry
   // of a key is ever followed.
   KeyEntry* const next = current->Successor(version);
+  bytes_ += FootprintOf(*next) - FootprintOf(*current);
   if (next->past().versions != current->past().versions) Retire(current->past().versions);
   if (current->live() && next->live()) return tree_.Replace(found_, next);
   has_found_ = false;
@@ -91,6 +111,7 @@ bool KeyIndex::Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t li
   if (all && entry.tombstone() && entry.mod_revision() < compact_revision) {
     drop(entry.AsOld());
     Retire(entry.past().versions);
+    bytes_ -= FootprintOf(entry);
     tree_.Erase(entry.key());
     return true;
   }
@@ -101,7 +122,9 @@ bool KeyIndex::Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t li
     std::ranges::copy(old.subspan(gone), kept.versions->items);
   }
   Retire(entry.past().versions);
-  tree_.Put(KeyEntry::New(entry.key(), entry.newest(), kept));
+  KeyEntry* const trimmed = KeyEntry::New(entry.key(), entry.newest(), kept);
+  bytes_ += FootprintOf(*trimmed) - FootprintOf(entry);
+  tree_.Put(trimmed);
   return all;
 }
 

@@ -56,8 +56,11 @@ class KeyIndex {
     return found_.entry();
   }
 
+  // An estimate of the memory that the index takes.
+  int64_t bytes() const { return bytes_; }
+
   // Of an empty index; in the order of the keys, each once (KeyLoader).
-  void Fill(std::span<KeyEntry* const> entries) { tree_.Fill(entries); }
+  void Fill(std::span<KeyEntry* const> entries);
   // The newest version of `key` from now on. Revisions only grow.
   // `current` is what Find(key) has just returned.
   void Add(std::string_view key, const KeyEntry* current, const NewVersion& version);
@@ -82,6 +85,7 @@ class KeyIndex {
 
   Reclaimer& reclaimer_;
   KeyTree tree_;
+  int64_t bytes_ = 0;
   mutable KeyTree::Place found_;
   mutable bool has_found_ = false;  // found_ is valid
 };

@@ -10,6 +10,8 @@
 namespace pintle::kv {
 namespace {
 
+constexpr int64_t kAttachmentOverheadBytes = 40;
+
 LeaseIdBytes Ordered(LeaseId id) {
   const uint64_t ordered = static_cast<uint64_t>(id.value()) ^ (uint64_t{1} << 63);
   return std::bit_cast<LeaseIdBytes>(__builtin_bswap64(ordered));
@@ -61,17 +63,30 @@ std::vector<LeaseInfo> ListLeases(const LeaseRoots& roots) {
   return leases;
 }
 
+void VisitKeysOf(const LeaseRoots& roots, LeaseId id,
+                 absl::FunctionRef<bool(std::string_view)> visit) {
+  const LeaseIdBytes id_bytes = Ordered(id);
+  AttachmentTree::Walk<Visiting::kAll>(
+      roots.attachments, {.first = View(id_bytes)}, [&](const Attachment& attachment) {
+        return attachment.key().starts_with(View(id_bytes)) && visit(attachment.attached());
+      });
+}
+
 std::vector<std::string> KeysOf(const LeaseRoots& roots, LeaseId id) {
   std::vector<std::string> keys;
-  const LeaseIdBytes id_bytes = Ordered(id);
-  AttachmentTree::Walk<Visiting::kAll>(roots.attachments, {.first = View(id_bytes)},
-                                       [&](const Attachment& attachment) {
-                                         if (!attachment.key().starts_with(View(id_bytes)))
-                                           return false;
-                                         keys.emplace_back(attachment.attached());
-                                         return true;
-                                       });
+  VisitKeysOf(roots, id, [&](std::string_view key) {
+    keys.emplace_back(key);
+    return true;
+  });
   return keys;
+}
+
+int64_t CountKeysOf(const LeaseRoots& roots, LeaseId id) {
+  const bool is_last = id.value() == INT64_MAX;
+  const LeaseIdBytes first = Ordered(id);
+  const LeaseIdBytes next = Ordered(is_last ? id : LeaseId(id.value() + 1));
+  return AttachmentTree::CountLive(
+      roots.attachments, {.first = View(first), .last = View(next), .unbounded = is_last});
 }
 
 void LeaseTable::Put(const StoredLease& lease) {
@@ -81,11 +96,13 @@ void LeaseTable::Put(const StoredLease& lease) {
 void LeaseTable::Remove(LeaseId id) { leases_.Erase(View(Ordered(id))); }
 
 void LeaseTable::Attach(LeaseId id, std::string_view key) {
+  bytes_ += kAttachmentOverheadBytes + std::ssize(key);
   attachments_.Put(Attachment::New(id, key));
 }
 
 void LeaseTable::Detach(LeaseId id, std::string_view key) {
-  attachments_.Erase(AttachmentKey(id, key));
+  if (attachments_.Erase(AttachmentKey(id, key)))
+    bytes_ -= kAttachmentOverheadBytes + std::ssize(key);
 }
 
 }  // namespace pintle::kv

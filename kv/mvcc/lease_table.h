@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "kv/index/cow_tree.h"
 #include "kv/read_view.h"
 #include "kv/record/record.h"
@@ -55,6 +56,10 @@ struct LeaseRoots {
 std::optional<StoredLease> FindLease(const LeaseRoots& roots, LeaseId id);
 std::vector<LeaseInfo> ListLeases(const LeaseRoots& roots);            // by id
 std::vector<std::string> KeysOf(const LeaseRoots& roots, LeaseId id);  // sorted
+// In order, until `visit` returns false. The bytes stay valid until the next Reclaimer::Seal.
+void VisitKeysOf(const LeaseRoots& roots, LeaseId id,
+                 absl::FunctionRef<bool(std::string_view)> visit);
+int64_t CountKeysOf(const LeaseRoots& roots, LeaseId id);  // O(log n)
 LeaseInfo ToInfo(const StoredLease& lease);
 
 class LeaseTable {
@@ -63,6 +68,8 @@ class LeaseTable {
 
   LeaseRoots roots() const { return {leases_.root(), attachments_.root()}; }
   std::optional<StoredLease> Find(LeaseId id) const { return FindLease(roots(), id); }
+  // An estimate of the memory that the attachments take.
+  int64_t bytes() const { return bytes_; }
 
   void Put(const StoredLease& lease);  // new, or changed
   void Remove(LeaseId id);             // nothing hangs on it any more
@@ -72,6 +79,7 @@ class LeaseTable {
  private:
   LeaseTree leases_;
   AttachmentTree attachments_;
+  int64_t bytes_ = 0;
 };
 
 }  // namespace pintle::kv

@@ -135,6 +135,8 @@ absl::Status ReadPlanner::Select(const RangeSource& source, const RangeRequest& 
         selection.count() >= 0 ? selection.count() : Count(source, request.range, revision);
   }
   PINTLE_RETURN_IF_ERROR(CheckSteps());
+  if (selection.peak_bytes() > left_.peak_bytes) return ErrResponseTooLarge();
+  left_.peak_bytes -= selection.peak_bytes();
   if (TakeWork(selection.work_bytes())) {
     if (applying_ == nullptr) return selection.Read(source.records, result);
     if (IsInMemory(selection) && selection.Read(source.records, result).ok())
@@ -155,14 +157,12 @@ bool ReadPlanner::IsInMemory(const Selection& selection) const {
 }
 
 absl::Status ReadPlanner::Admit(const RangeSource& source, const Compare& compare) {
-  constexpr size_t kWorkBytesPerStep = 256;
   if (compare.target != Compare::Target::kValue) {
     left_.steps -= compare.range.single() ? 1 : CountLive(source.root, compare.range);
     return CheckSteps();
   }
   WalkRange<Visiting::kLive>(source.root, compare.range, [&](const KeyEntry& entry) {
-    const size_t work_bytes = entry.AsOld().record_bytes + Selection::kWorkBytesPerRecord;
-    left_.steps -= static_cast<int64_t>(work_bytes / kWorkBytesPerStep);
+    left_.steps -= StepsToRead(1, entry.AsOld().record_bytes);
     return left_.steps >= 0;
   });
   return CheckSteps();

@@ -31,6 +31,12 @@ class ReadPlanner {
   // a transaction would keep a list of all keys for each of its sorts by value.
   static constexpr size_t kMaxCandidates = 100'000;
 
+  // The time that reading records takes, in visits of an index entry.
+  static int64_t StepsToRead(int64_t records, int64_t bytes) {
+    constexpr int64_t kWorkBytesPerStep = 256;
+    return (records * int64_t{Selection::kWorkBytesPerRecord} + bytes) / kWorkBytesPerStep;
+  }
+
   struct Deferred {
     size_t op;
     int64_t revision;
@@ -42,7 +48,7 @@ class ReadPlanner {
       : left_(limits), counts_(counts), applying_(applying) {}
 
   // `revision` is ReadRevision's. `op` counts the request's earlier ranges, puts and deletes.
-  // Errors: CANCELLED beyond the limit of steps, and those of the records.
+  // Errors: CANCELLED beyond the limit of steps, ErrResponseTooLarge, and those of the records.
   absl::Status Range(const RangeSource& source, const RangeRequest& request, int64_t revision,
                      size_t op, RangeResult& result);
   // Of apply: the newest pair of a live key, or null if that is left to the plan.

@@ -73,13 +73,20 @@ Selection::Selection(const RangeSource& source, const RangeRequest& request, int
                .max_create_revision = request.max_create_revision,
                .max_bytes = request.max_bytes > 0 ? request.max_bytes : SIZE_MAX},
       limit_(request.limit > 0 ? static_cast<size_t>(request.limit) : SIZE_MAX),
-      plain_(request.in_key_order() && !request.filtered()) {
+      plain_(request.in_key_order() && !request.filtered()),
+      backward_(request.sort_target == SortTarget::kKey && !request.in_key_order() &&
+                !request.range.single()) {
   bool reached_end = true;
   const auto visit = [&](const KeyEntry& entry) {
     reached_end = --steps >= 0 && Add(entry, revision);
     return reached_end;
   };
-  if (revision >= source.revision) {
+  const bool newest = revision >= source.revision;
+  if (backward_ && newest) {
+    KeyTree::WalkBackward<Visiting::kLive>(source.root, BoundsOf(request.range), visit);
+  } else if (backward_) {
+    KeyTree::WalkBackward<Visiting::kAll>(source.root, BoundsOf(request.range), visit);
+  } else if (newest) {
     WalkRange<Visiting::kLive>(source.root, request.range, visit);
   } else {
     WalkRange<Visiting::kAll>(source.root, request.range, visit);
@@ -111,7 +118,7 @@ bool Selection::Add(const KeyEntry& entry, int64_t revision) {
   // With a target and no order, etcd takes the first by key, and sorts those.
   if (request_.sort_order == SortOrder::kNone && !request_.filtered()) return false;
   if (!decided()) return true;
-  if (request_.in_key_order()) return false;
+  if (request_.sort_target == SortTarget::kKey) return false;
   constexpr size_t kMinSurplusRows = 64;
   if (rows_.size() - limit_ >= std::max(limit_, kMinSurplusRows)) SortAndLimit();
   return true;
@@ -122,7 +129,8 @@ bool Selection::Classify(Row& row) {
   if (!WithinFilter(row.revision.main, request_.min_mod_revision, request_.max_mod_revision))
     return false;
   const SortTarget target = request_.sort_target;
-  row.number = target == SortTarget::kMod ? row.revision.main : count_;
+  const int64_t place = backward_ ? -count_ : count_;
+  row.number = target == SortTarget::kMod ? row.revision.main : place;
   if (row.entry != nullptr)
     return Classify(row, row.entry->create_revision(), row.entry->version());
   row.unchecked = target == SortTarget::kVersion || target == SortTarget::kCreate ||
@@ -196,7 +204,7 @@ void Selection::Detach() {
   if (rows_.size() >= kMinPackedRows) Pack();
 }
 
-// A write's selection waits for its client outside any memory budget. Varints take a fifth.
+// A write's selection may wait long for its client. Varints take a fifth.
 void Selection::Pack() {
   for (const Row& row : std::exchange(rows_, {})) {
     for (const int64_t field :
@@ -281,7 +289,7 @@ absl::Status Selection::ReadNumbers(const RecordReader& records, bool hold) {
   size_t kept = 0;
   size_t held_bytes = 0;
   for (Row row : rows_) {
-    if (request_.in_key_order() && kept > limit_) break;
+    if (request_.sort_target == SortTarget::kKey && kept > limit_) break;
     if (row.unchecked) {
       PINTLE_ASSIGN_OR_RETURN(EncodedKeyValue record, records.Get(row.revision));
       const KeyValueView pair = ViewOfRecord(record);

@@ -6,6 +6,7 @@
 // in bounded memory. One thread at a time; it points into the index until Detach.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -23,6 +24,7 @@ class Selection {
  public:
   // Finding a record takes about as long as copying so many bytes.
   static constexpr size_t kWorkBytesPerRecord = 1024;
+  static constexpr size_t kPeakBytesPerRow = 128;
   // The values that a sort holds at a time, unless the response is larger anyway.
   static constexpr size_t kSortBytes = size_t{8} << 20;
 
@@ -37,6 +39,10 @@ class Selection {
   size_t response_bytes() const { return response_bytes_; }  // an upper bound
   size_t scratch_bytes() const;                              // held only during Read
   size_t work_bytes() const { return work_bytes_; }
+  // The pairs, their encoded copy in the response, and the lists that lead to them.
+  size_t peak_bytes() const {
+    return 2 * response_bytes_ + kPeakBytesPerRow * std::min(rows_.size(), limit_);
+  }
 
   // Calls `visit` for each record that Read may need.
   void ForEachRecord(absl::FunctionRef<void(Revision)> visit) const;
@@ -84,7 +90,8 @@ class Selection {
 
   RangeRequest request_;  // without its keys
   size_t limit_;
-  bool plain_;  // in key order and unfiltered
+  bool plain_;     // in key order and unfiltered
+  bool backward_;  // the walk begins at the last key
   Rows rows_;
   std::string packed_rows_;            // instead of many rows_, from Detach until Read
   std::vector<EncodedKeyValue> held_;  // as the response has them

@@ -37,6 +37,7 @@ StoreImpl::StoreImpl(std::shared_ptr<SharedState> shared, const StoreOptions& op
     : backend_(shared->backend),
       shared_(std::move(shared)),
       opens_with_gaps_(options.opens_with_gaps),
+      memory_limit_bytes_(options.memory_limit_bytes),
       state_(shared_->records, shared_->cache),
       compaction_(*backend_, shared_->cache, options.compaction_slice) {}
 
@@ -74,6 +75,7 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const PutRequest& request, Writ
 }
 
 absl::StatusOr<CommandResult> StoreImpl::Execute(const DeleteRangeRequest& request, WriteTxn& txn) {
+  if (!request.range.single()) txn.ExpectDeletions(CountLive(state_.keys.root(), request.range));
   return txn.DeleteRange(request);
 }
 
@@ -118,7 +120,7 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const LeaseGrantRequest& reques
 absl::StatusOr<CommandResult> StoreImpl::Execute(const LeaseRevokeRequest& request, WriteTxn& txn) {
   const auto lease = state_.leases.Find(request.id);
   if (!lease.has_value()) return ErrLeaseNotFound();
-  for (const std::string& key : KeysOf(state_.leases.roots(), request.id)) txn.Delete(key);
+  txn.DeleteKeysOf(request.id);
   state_.size_bytes -= LeaseBytes(*lease);
   state_.leases.Remove(request.id);
   state_.batch.Delete(LeaseKey(request.id));
@@ -215,7 +217,10 @@ void StoreImpl::Publish(Show show) {
                              .sequence = written_.sequence,
                              .alarms = state_.alarms.list(),
                              .auth = state_.auth.state(),
-                             .unknown_through = state_.unknown_through};
+                             .unknown_through = state_.unknown_through,
+                             .size = {.record_bytes = state_.size_bytes,
+                                      .index_bytes = state_.keys.bytes() + state_.leases.bytes(),
+                                      .memory_limit_bytes = memory_limit_bytes_}};
   std::shared_ptr<const StoreView> view =
       std::make_shared<const StoreView>(shared_, std::move(content), state_.reclaimer.Seal());
   std::shared_ptr<const ReadView> shown = view;

@@ -95,6 +95,7 @@ class StoreImpl {
   const std::shared_ptr<Backend> backend_;
   const std::shared_ptr<SharedState> shared_;
   const bool opens_with_gaps_;
+  const int64_t memory_limit_bytes_;
   WorkingState state_;
   StoredState written_;    // what the backend has
   StoredState ended_;      // as of the last EndEntry

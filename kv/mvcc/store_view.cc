@@ -62,6 +62,7 @@ absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request, Re
                                                  ReadPlanPtr& unread) const {
   const RangeSource source = Source();
   PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(source, request));
+  limits.peak_bytes = static_cast<size_t>(content_.size.max_read_bytes());
   ReadPlanner planner(limits, shared_->past_counts);
   RangeResult result;
   if (const absl::Status status = planner.Range(source, request, at, 0, result); !status.ok())
@@ -91,12 +92,16 @@ absl::StatusOr<RangeResult> StoreView::Plan(const RangeRequest& request, ReadLim
 absl::StatusOr<TxnResult> StoreView::Plan(const TxnRequest& request, ReadLimits limits,
                                           ReadPlanPtr& unread) const {
   PINTLE_RETURN_IF_ERROR(CheckKnown(request));
+  limits.peak_bytes = static_cast<size_t>(content_.size.max_read_bytes());
+  const bool is_last_try = limits.steps == ReadLimits().steps;
+  if (is_last_try) limits.steps = MaxStepsOfTxn(content_.keys);
   std::shared_ptr<const StoreView> view = shared_from_this();
   for (int i = 0; i < kMaxOvertaken; ++i) {
     ReadPlanner planner(limits, shared_->past_counts);
     auto result = ReadTxn(view->Source(), request, planner);
     if (result.ok() && !planner.complete()) unread = planner.TakePlan(view);
     if (result.ok()) return result;
+    if (is_last_try && absl::IsCancelled(result.status())) return ErrTxnReadsTooMuch();
     const int64_t oldest = OldestRead(request, view->content_.revision);
     const absl::Status status = view->ReadFailed(result.status(), oldest);
     auto newer = shared_->views.With([](const SharedState::Views& views) { return views.newest; });

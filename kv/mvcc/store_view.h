@@ -23,6 +23,7 @@
 #include "kv/mvcc/past_counts.h"
 #include "kv/mvcc/range.h"
 #include "kv/mvcc/read_planner.h"
+#include "kv/mvcc/request_cost.h"
 #include "kv/mvcc/unknown_keys.h"
 #include "kv/read_view.h"
 #include "kv/record/gap.h"
@@ -92,6 +93,7 @@ class StoreView : public ReadView,
     std::vector<Alarm> alarms;
     std::shared_ptr<const auth::AuthState> auth;
     int64_t unknown_through = 0;
+    StoreSize size;
   };
   StoreView(std::shared_ptr<SharedState> shared, Content content, Pin pin)
       : shared_(std::move(shared)), content_(std::move(content)), pin_(std::move(pin)) {}
@@ -128,6 +130,9 @@ class StoreView : public ReadView,
   }
   std::vector<Alarm> Alarms() const override { return content_.alarms; }
   const auth::AuthState& auth() const override { return *content_.auth; }
+  absl::StatusOr<int64_t> CheckCost(const Command& command) const override {
+    return CheckCostOf(command, content_.keys, content_.leases, content_.size);
+  }
   int64_t unknown_through() const override { return content_.unknown_through; }
   absl::Status CheckNeededValues(const Command& command, uint64_t max_bytes) const override;
   std::vector<RecordOutline> RecordsIn(const RevisionSpan& span) const override;

@@ -1,5 +1,6 @@
 #include "kv/mvcc/txn.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -50,35 +51,32 @@ bool NumberHolds(const Compare& compare, const KeyEntry* entry) {
   return Holds(compare.result, actual, compare.number);
 }
 
+absl::StatusOr<bool> ValueHolds(const RangeSource& source, const Compare& compare,
+                                const KeyEntry& entry) {
+  PINTLE_ASSIGN_OR_RETURN(const EncodedKeyValue pair, source.records.Get(entry.revision()));
+  KeyValueView view;
+  if (!ParseKeyValue(*pair, view))
+    return absl::DataLossError("stored record is not a valid key-value pair");
+  return Holds(compare.result, view.value, std::string_view(compare.value));
+}
+
 absl::StatusOr<bool> CompareHolds(const RangeSource& source, const Compare& compare) {
   if (source.writer != nullptr && compare.range.single() &&
       compare.target != Compare::Target::kValue) {
     const KeyEntry* const entry = source.writer->Find(compare.range.key);
     return NumberHolds(compare, entry != nullptr && entry->live() ? entry : nullptr);
   }
+  const bool of_values = compare.target == Compare::Target::kValue;
   bool any = false;
-  bool holds = true;
-  std::vector<Revision> revisions;
+  absl::StatusOr<bool> holds = true;
   WalkRange<Visiting::kLive>(source.root, compare.range, [&](const KeyEntry& entry) {
     any = true;
-    if (compare.target == Compare::Target::kValue) {
-      revisions.push_back(entry.revision());
-    } else {
-      holds = NumberHolds(compare, &entry);
-    }
-    return holds;
+    holds = of_values ? ValueHolds(source, compare, entry) : NumberHolds(compare, &entry);
+    return holds.value_or(false);
   });
-  if (compare.target != Compare::Target::kValue) return any ? holds : NumberHolds(compare, nullptr);
+  if (any) return holds;
   // A missing value equals nothing and differs from nothing.
-  if (!any) return false;
-  for (const Revision revision : revisions) {
-    PINTLE_ASSIGN_OR_RETURN(const EncodedKeyValue pair, source.records.Get(revision));
-    KeyValueView view;
-    if (!ParseKeyValue(*pair, view))
-      return absl::DataLossError("stored record is not a valid key-value pair");
-    if (!Holds(compare.result, view.value, std::string_view(compare.value))) return false;
-  }
-  return true;
+  return !of_values && NumberHolds(compare, nullptr);
 }
 
 absl::Status Choose(const RangeSource& source, const TxnRequest& request, TxnPath& path) {
@@ -118,7 +116,11 @@ absl::Status CheckOps(const TxnRequest& request, const TxnPath& path, size_t& at
 absl::Status CheckOps(const WorkingState& state, WriteTxn& txn, const TxnRequest& request,
                       const TxnPath& path) {
   bool keeps_values = false;
+  int64_t deletions = 0;
   const auto check_put = [&](const TxnOp& op) {
+    const auto* removal = std::get_if<DeleteRangeRequest>(&op);
+    if (removal != nullptr && !removal->range.single())
+      deletions += CountLive(state.keys.root(), removal->range);
     const auto* put = std::get_if<PutRequest>(&op);
     if (put == nullptr) return absl::OkStatus();
     keeps_values |= put->ignore_value;
@@ -135,6 +137,9 @@ absl::Status CheckOps(const WorkingState& state, WriteTxn& txn, const TxnRequest
   PINTLE_RETURN_IF_ERROR(CheckOps(request, path, at, check_put));
   at = 0;
   PINTLE_RETURN_IF_ERROR(CheckOps(request, path, at, check_range));
+  // The ranges may overlap.
+  if (deletions > 0)
+    txn.ExpectDeletions(std::min(deletions, KeyTree::CountLive(state.keys.root(), {})));
   if (!keeps_values) return absl::OkStatus();
   // Last, so that a transaction that fails anyway waits for no value.
   at = 0;

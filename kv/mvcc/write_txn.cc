@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
@@ -10,6 +11,11 @@
 #include "kv/record/record.h"
 
 namespace pintle::kv {
+namespace {
+
+constexpr int64_t kManyDeletions = 4096;
+
+}  // namespace
 
 absl::Status WriteTxn::CheckLease(const PutRequest& request) const {
   if (request.lease && !state_.leases.Find(request.lease).has_value()) return ErrLeaseNotFound();
@@ -29,13 +35,6 @@ absl::Status WriteTxn::HoldValue(const PutRequest& request) {
   return absl::OkStatus();
 }
 
-std::string_view WriteTxn::HeldValue() {
-  PINTLE_CHECK(next_held_ < held_.size(), "HoldValue comes before Put");
-  KeyValueView pair;
-  ParseKeyValue(*held_[next_held_++], pair);  // the reader has validated it
-  return pair.value;
-}
-
 ReadPlanner& WriteTxn::planner() {
   constexpr ReadLimits kWithinApply{.work_bytes = size_t{64} << 10};
   return planner_ ? *planner_ : planner_.emplace(kWithinApply, *counts_, &state_.records);
@@ -50,10 +49,13 @@ void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
   EncodedKeyValue record = ShareKeyValue(pair);
   state_.Resize(pair.key, static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size()));
   state_.batch.PutShared(InlineRecordKey(revision, tombstone).view(), record);
-  state_.records.Add({.revision = revision,
-                      .pair = record,
-                      .outdated = current == nullptr ? Revision() : current->revision(),
-                      .outdated_bytes = current == nullptr ? 0 : current->newest().record_bytes});
+  // Apply never reads a tombstone, and those of a large deletion would only flush the cache.
+  if (!tombstone || changes_ <= kManyDeletions) {
+    state_.records.Add({.revision = revision,
+                        .pair = record,
+                        .outdated = current == nullptr ? Revision() : current->revision(),
+                        .outdated_bytes = current == nullptr ? 0 : current->newest().record_bytes});
+  }
 
   Event& event = events_.emplace_back();
   event.type = tombstone ? EventType::kDelete : EventType::kPut;
@@ -86,9 +88,13 @@ PutResult WriteTxn::Put(const PutRequest& request) {
                     .mod_revision = revision.main,
                     .version = exists ? current->version() + 1 : 1,
                     .lease = request.ignore_lease ? old_lease : request.lease};
+  EncodedKeyValue held;  // released with this put, so that the next one reuses its memory
   if (request.ignore_value) {
-    const std::string_view kept = HeldValue();
-    if (exists) pair.value = kept;  // or this transaction has deleted it
+    PINTLE_CHECK(next_held_ < held_.size(), "HoldValue comes before Put");
+    held = std::move(held_[next_held_++]);
+    KeyValueView kept;
+    ParseKeyValue(*held, kept);           // the reader has validated it
+    if (exists) pair.value = kept.value;  // or this transaction has deleted it
   }
   if (old_lease != pair.lease) {
     if (old_lease) state_.leases.Detach(old_lease, request.key);
@@ -105,20 +111,49 @@ void WriteTxn::Delete(std::string_view key) {
   Store({.key = key, .mod_revision = NextRevision().main}, current);
 }
 
+void WriteTxn::ExpectDeletions(int64_t count) {
+  if (count < kManyDeletions) return;
+  // The margin is for the request's puts, and for the state that is written with the batch.
+  const auto more = static_cast<size_t>(count + kManyDeletions);
+  events_.reserve(events_.size() + more);
+  state_.batch.ops.reserve(state_.batch.ops.size() + more);
+}
+
+// A walk does not survive a change of its tree, but the bytes of the keys last until the batch is
+// published.
+template <typename Walk>
+int64_t WriteTxn::DeleteAll(const Walk& walk) {
+  constexpr size_t kKeysPerWalk = 256;
+  absl::InlinedVector<std::string_view, kKeysPerWalk> keys;
+  int64_t deleted = 0;
+  do {
+    keys.clear();
+    walk([&](std::string_view key) {
+      keys.push_back(key);
+      return keys.size() < kKeysPerWalk;
+    });
+    for (const std::string_view key : keys) Delete(key);
+    deleted += std::ssize(keys);
+  } while (keys.size() == kKeysPerWalk);
+  return deleted;
+}
+
+void WriteTxn::DeleteKeysOf(LeaseId lease) {
+  ExpectDeletions(CountKeysOf(state_.leases.roots(), lease));
+  DeleteAll([&](const auto& visit) { VisitKeysOf(state_.leases.roots(), lease, visit); });
+}
+
 DeleteRangeResult WriteTxn::DeleteRange(const DeleteRangeRequest& request) {
   DeleteRangeResult result;
-  std::vector<std::string> keys;
-  WalkRange<Visiting::kLive>(state_.keys.root(), request.range, [&](const KeyEntry& entry) {
-    keys.emplace_back(entry.key());
-    return true;
-  });
   if (request.prev_kv && responds()) {
     result.prev_kvs = Range({.range = request.range}).value().kvs;  // the newest is never compacted
   } else {
     ++ops_;
   }
-  for (const std::string& key : keys) Delete(key);
-  result.deleted = static_cast<int64_t>(keys.size());
+  result.deleted = DeleteAll([&](const auto& visit) {
+    WalkRange<Visiting::kLive>(state_.keys.root(), request.range,
+                               [&](const KeyEntry& entry) { return visit(entry.key()); });
+  });
   result.revision = revision();
   return result;
 }

@@ -40,7 +40,10 @@ class WriteTxn {
   PutResult Put(const PutRequest& request);
   DeleteRangeResult DeleteRange(const DeleteRangeRequest& request);
   absl::StatusOr<RangeResult> Range(const RangeRequest& request);  // errors: ReadRevision's
-  void Delete(std::string_view key);                               // which is live
+  void DeleteKeysOf(LeaseId lease);
+  // Sizes the batch's lists for so many deletions at once. Lists that grow by doubling would take
+  // up to three times the memory.
+  void ExpectDeletions(int64_t count);
 
   void Finish() { state_.revision = revision(); }
   // Null if the results lack nothing.
@@ -52,7 +55,10 @@ class WriteTxn {
   Revision NextRevision() const { return {begin_revision_ + 1, changes_}; }
   bool responds() const { return counts_ != nullptr; }
   ReadPlanner& planner();
-  std::string_view HeldValue();
+  // `walk` calls its argument with the keys that are left, until that returns false.
+  template <typename Walk>
+  int64_t DeleteAll(const Walk& walk);
+  void Delete(std::string_view key);  // which is live
   // A tombstone has version 0.
   void Store(const KeyValueView& pair, const KeyEntry* current);
 

@@ -12,6 +12,7 @@ pintle_test(kv_test
     mvcc/lease_test.cc
     mvcc/quick_test.cc
     mvcc/range_test.cc
+    mvcc/request_cost_test.cc
     mvcc/txn_test.cc
     on_disk_test.cc
     record/record_test.cc

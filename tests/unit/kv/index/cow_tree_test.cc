@@ -64,6 +64,16 @@ void ExpectWalk(Tree::Root root, const Model& model, const KeyBounds& bounds) {
   if (kWhich == Visiting::kLive) {
     EXPECT_EQ(Tree::CountLive(root, bounds), static_cast<int64_t>(expected.size()));
   }
+  if constexpr (kWhich == Visiting::kDirty) {
+    EXPECT_EQ(Tree::CountDirty(root, bounds), static_cast<int64_t>(expected.size()));
+  } else {
+    walked.clear();
+    Tree::WalkBackward<kWhich>(root, bounds, [&](const Item& item) {
+      walked.emplace_back(item.name, item.number);
+      return true;
+    });
+    EXPECT_EQ(walked, decltype(walked)(expected.rbegin(), expected.rend()));
+  }
 }
 
 void ExpectSame(Tree::Root root, const Model& model, std::mt19937& random, bool long_keys) {
