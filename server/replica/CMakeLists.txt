@@ -61,6 +61,7 @@ pintle_sources(pintle_member
     previous_release/local_marks.cc
     recovery/force_new_cluster.cc
     recovery/recovery.cc
+    requests/cost_check.cc
     requests/member_change_router.cc
     requests/request_intake.cc
     requests/value_check.cc

@@ -5,6 +5,7 @@
 #include "kv/auth/authorize.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
+#include "server/replica/requests/field_scan.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -12,46 +13,30 @@ namespace {
 constexpr uint64_t kMaxInlineCheckBytes = uint64_t{256} << 10;
 constexpr absl::Duration kWaitForRepair = absl::Seconds(3);
 
-enum class WireMessage { kPut, kTxn, kCompare, kOp };
+// Field numbers: proto/etcd/rpc.proto.
+bool PutMayKeepValue(std::string_view put) {
+  constexpr uint32_t kIgnoreValue = 5;
+  return HasFieldThat(put,
+                      [](const base::WireField& field) { return field.number == kIgnoreValue; });
+}
 
-// Every write comes through here, and parsing it would add several percent to its cost. Field
-// numbers: proto/etcd/rpc.proto.
-template <WireMessage kMessage>
-bool ScanForValueUse(const char* at, const char* end) {
-  using enum WireMessage;
-  while (at < end) {
-    const auto tag = static_cast<uint8_t>(*at++);
-    if ((tag & 0x85) != 0) return true;  // neither a varint nor bytes, or a long tag (range_end)
-    if (at == end) return true;
-    uint64_t number = static_cast<uint8_t>(*at) & 0x7fU;
-    for (unsigned shift = 7; (*at++ & 0x80) != 0; shift += 7) {
-      if (at == end || shift > 63) return true;
-      number |= uint64_t{static_cast<uint8_t>(*at) & 0x7fU} << shift;
-    }
-    const int field = tag >> 3;
-    if ((tag & 2) == 0) {
-      if (kMessage == kPut && field == 5) return true;
-      if (kMessage == kCompare && field == 2 && number > 2 && number != 4) return true;
-      continue;
-    }
-    if (number > static_cast<uint64_t>(end - at)) return true;
-    const char* const begin = std::exchange(at, at + number);
-    if constexpr (kMessage == kTxn) {
-      if (field == 1 ? ScanForValueUse<kCompare>(begin, at) : ScanForValueUse<kOp>(begin, at))
-        return true;
-    } else if constexpr (kMessage == kOp) {
-      if (field == 4 || (field == 2 && ScanForValueUse<kPut>(begin, at))) return true;
-    }
-  }
-  return false;
+bool TxnMayNeedValues(std::string_view txn) {
+  const auto in_op = [](const base::WireField& field) {
+    constexpr uint32_t kPut = 2, kTxn = 4;
+    return field.number == kTxn || (field.number == kPut && PutMayKeepValue(field.bytes));
+  };
+  return HasFieldThat(txn, [&](const base::WireField& field) {
+    constexpr uint32_t kCompare = 1;
+    return field.number == kCompare ? HasFieldThat(field.bytes, IsValueTarget)
+                                    : HasFieldThat(field.bytes, in_op);
+  });
 }
 
 }  // namespace
 
 bool MayNeedValues(RequestKind kind, std::string_view body) {
-  const char* const end = body.data() + body.size();
-  if (kind == RequestKind::kPut) return ScanForValueUse<WireMessage::kPut>(body.data(), end);
-  return kind == RequestKind::kTxn && ScanForValueUse<WireMessage::kTxn>(body.data(), end);
+  if (kind == RequestKind::kPut) return PutMayKeepValue(body);
+  return kind == RequestKind::kTxn && TxnMayNeedValues(body);
 }
 
 // Apply rejects a malformed or forbidden request before it reads anything.
