@@ -579,6 +579,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
                    files.connections, static_cast<uint64_t>(config.max_request_bytes));
   options.member.founders = FoundersOf(config);
   options.member.store.value_cache_bytes = memory.value_cache;
+  options.member.store.memory_limit_bytes = static_cast<int64_t>(memory.total);
   options.member.hub.window_bytes = memory.watch_window;
   options.member.retention.max_large_store_bytes = memory.catch_up_log;
   options.member.archive_feed = archiving.feed;

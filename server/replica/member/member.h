@@ -246,6 +246,7 @@ class Member final : public LocalMember {
   StoreFreezer freezer_;
 
   // requests/
+  CostCheck cost_check_{store_, options_->store.memory_limit_bytes};
   ValueCheck value_check_;
   RequestIntake intake_;
   MemberChangeRouter change_router_;

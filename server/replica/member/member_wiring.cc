@@ -198,6 +198,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                .space_control = space_control_,
                .proposals = proposals_,
                .reads = reads_,
+               .cost_check = cost_check_,
                .value_check = value_check_,
                .proposer = proposer_,
                .loop_mailbox = loop_mailbox_}),

@@ -19,6 +19,7 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
   if (sent.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
+  if (!deps_.cost_check.Admit(caller, kind, sent, done)) return;
   if (deps_.value_check.Concerns(kind, body))
     return deps_.value_check.CheckAndSubmit(caller, kind, body, std::move(done));
   deps_.proposer.Submit(caller, kind, body, std::move(done));

@@ -12,6 +12,7 @@
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
 #include "server/replica/core/read_gate.h"
+#include "server/replica/requests/cost_check.h"
 #include "server/replica/requests/value_check.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/space_control.h"
@@ -27,6 +28,7 @@ class RequestIntake {
     const SpaceControl& space_control;
     Proposals& proposals;
     ReadGate& reads;
+    CostCheck& cost_check;
     ValueCheck& value_check;
     LogProposer& proposer;
     LoopMailbox& loop_mailbox;
