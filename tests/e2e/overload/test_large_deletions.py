@@ -1,0 +1,47 @@
+"""A member with a small memory limit and many keys: what it rejects, and the memory that the rest takes."""
+
+import concurrent.futures
+import pathlib
+import re
+import unittest
+
+from tests.lib.etcd import encoded
+from tests.lib.member import Member
+from tests.lib.processes import main, temporary_directory
+
+MEMORY_LIMIT = 256 << 20
+KEYS = 600_000
+KEYS_PER_TXN = 20_000
+
+
+def key(number):
+    return encoded(f"k{number:07}")
+
+
+class LargeDeletions(unittest.TestCase):
+    def test_the_parts_that_the_error_names_fit_even_all_at_once(self):
+        member = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(member.stop)
+        member.start(f"--memory-limit-bytes={MEMORY_LIMIT}", f"--max-txn-ops={KEYS_PER_TXN}", "--unsafe-no-fsync")
+        gateway = member.gateway
+        for first in range(0, KEYS, KEYS_PER_TXN):
+            gateway.must("kv/txn", {"success": [{"request_put": {"key": key(number)}}
+                                                for number in range(first, first + KEYS_PER_TXN)]})
+
+        everything = {"key": key(0), "range_end": key(KEYS)}
+        for method, request in (("kv/txn", {"success": [{"request_delete_range": everything}]}),
+                                ("kv/deleterange", everything)):
+            status, error = gateway.request(method, request)
+            self.assertEqual(status, 429, error)
+        part = int(re.search(r"delete at most (\d+) keys", error["message"])[1])
+
+        def delete(first):
+            return int(gateway.must("kv/deleterange", {"key": key(first), "range_end": key(first + part)})["deleted"])
+        with concurrent.futures.ThreadPoolExecutor(16) as pool:
+            self.assertEqual(sum(pool.map(delete, range(0, KEYS, part))), KEYS)
+        status = pathlib.Path(f"/proc/{member.process.pid()}/status").read_text()
+        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10, MEMORY_LIMIT)
+
+
+if __name__ == "__main__":
+    main()
