@@ -41,6 +41,7 @@ pintle_sources(pintle_kube
     authentication/static_tokens.cc
     authorization/attributes.cc
     authorization/authorizer_chain.cc
+    authorization/cluster_role_set.cc
     authorization/node_authorizer.cc
     authorization/node_graph.cc
     authorization/policy_rule.cc

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/json_selectors.h"
+#include "absl/container/flat_hash_set.h"
 #include "object/model/document/path.h"
 #include "object/model/kinds/status_error.h"
 #include "object/text.h"
@@ -54,29 +54,13 @@ std::string LostRoles(const std::vector<std::string>& lost) {
 }  // namespace
 
 void RbacIndex::SetRole(const std::string& name_space, const std::string& name, const Json& role) {
-  if (!name_space.empty()) {
-    const std::string key = StrCat(name_space, "/", name);
-    if (role.is_null()) {
-      roles_.erase(key);
-    } else {
-      roles_[key] = std::make_shared<const RoleRules>(RulesIn(role));
-    }
-    return;
-  }
+  if (name_space.empty()) return cluster_roles_.Set(name, role);
+  const std::string key = StrCat(name_space, "/", name);
   if (role.is_null()) {
-    is_settled_ = false;
-    cluster_roles_.erase(name);
-    return;
+    roles_.erase(key);
+  } else {
+    roles_[key] = std::make_shared<const RoleRules>(RulesIn(role));
   }
-  ClusterRole& known = cluster_roles_[name];
-  const Json& labels = At(role, {"metadata", "labels"});
-  const Json& selectors = At(role, {"aggregationRule", "clusterRoleSelectors"});
-  PolicyRules rules = selectors.empty() ? RulesIn(role) : PolicyRules();
-  if (known.rules != nullptr && known.labels == labels && known.selectors == selectors &&
-      (!selectors.empty() || known.rules->rules() == rules))
-    return;
-  is_settled_ = false;
-  known = {std::make_shared<const RoleRules>(std::move(rules)), labels, selectors};
 }
 
 void RbacIndex::SetBinding(const std::string& name_space, const std::string& name,
@@ -118,40 +102,13 @@ void RbacIndex::Unlink(const Binding& binding) {
 
 void RbacIndex::ForgetRoles(bool of_cluster) {
   if (!of_cluster) return roles_.clear();
-  cluster_roles_.clear();
-  is_settled_ = false;
+  cluster_roles_ = {};
 }
 
 void RbacIndex::ForgetBindings(bool of_cluster) {
   const auto is_meant = [&](const Binding& each) { return each.name_space.empty() == of_cluster; };
   absl::erase_if(bindings_, [&](const auto& each) { return is_meant(*each.second); });
   absl::erase_if(grants_, [&](const auto& each) { return is_meant(*each.second[0].binding); });
-}
-
-void RbacIndex::Settle() {
-  if (std::exchange(is_settled_, true)) return;
-  for (auto& [name, role] : cluster_roles_) {
-    if (role.selectors.empty()) continue;
-    Seen seen;
-    PolicyRules rules;
-    Gather(role, seen, rules);
-    absl::flat_hash_set<PolicyRule> distinct;
-    std::erase_if(rules, [&](const PolicyRule& rule) { return !distinct.insert(rule).second; });
-    role.rules = std::make_shared<const RoleRules>(std::move(rules));
-  }
-}
-
-void RbacIndex::Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) const {
-  if (!seen.insert(&role).second) return;
-  if (role.selectors.empty()) {
-    rules.insert(rules.end(), role.rules->rules().begin(), role.rules->rules().end());
-    return;
-  }
-  for (const Json& selector : role.selectors) {
-    for (const auto& each : cluster_roles_) {
-      if (SelectorMatches(selector, each.second.labels)) Gather(each.second, seen, rules);
-    }
-  }
 }
 
 std::shared_ptr<const PolicyRules> RbacIndex::RulesOfRole(std::string_view name_space,
@@ -162,10 +119,7 @@ std::shared_ptr<const PolicyRules> RbacIndex::RulesOfRole(std::string_view name_
 }
 
 RbacIndex::RulesPtr RbacIndex::FindRole(std::string_view name_space, std::string_view name) const {
-  if (name_space.empty()) {
-    const auto found = cluster_roles_.find(name);
-    return found == cluster_roles_.end() ? nullptr : found->second.rules;
-  }
+  if (name_space.empty()) return cluster_roles_.Find(name);
   const auto found = roles_.find(StrCat(name_space, "/", name));
   return found == roles_.end() ? nullptr : found->second;
 }

@@ -5,17 +5,16 @@
 // none beside a change.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "object/model/kinds/resource.h"
 #include "server/kube/authorization/attributes.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/authorization/cluster_role_set.h"
 #include "server/kube/authorization/role_rules.h"
 
 namespace pintle::server::kube {
@@ -29,7 +28,7 @@ class RbacIndex {
   void ForgetRoles(bool of_cluster);
   void ForgetBindings(bool of_cluster);
   // Once after changes: roles that are made of others follow them.
-  void Settle();
+  void Settle() { cluster_roles_.Settle(); }
 
   Decision Authorize(const Attributes& wanted) const;
   HeldRules RulesFor(const User& user, std::string_view name_space) const;
@@ -39,11 +38,6 @@ class RbacIndex {
 
  private:
   using RulesPtr = std::shared_ptr<const RoleRules>;
-  struct ClusterRole {
-    RulesPtr rules;  // that count
-    Json labels;
-    Json selectors;  // of the roles that it is made of; empty: it stands for itself
-  };
   struct Binding {
     std::string name_space;
     std::string role;
@@ -55,23 +49,20 @@ class RbacIndex {
     BindingPtr binding;
     std::string reason;
   };
-  using Seen = absl::flat_hash_set<const ClusterRole*>;
 
   void Link(const BindingPtr& binding, const std::string& name, const Json& subjects);
   void Unlink(const Binding& binding);
-  void Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) const;
   RulesPtr FindRole(std::string_view name_space, std::string_view name) const;
   RulesPtr RulesOf(const Binding& binding) const;
   // Calls `visit` with each grant to the user, until it says false.
   template <typename Visit>
   void VisitGrants(const User& user, std::string_view name_space, Visit visit) const;
 
-  std::map<std::string, ClusterRole, std::less<>> cluster_roles_;
+  ClusterRoleSet cluster_roles_;
   absl::flat_hash_map<std::string, RulesPtr> roles_;       // by "namespace/name"
   absl::flat_hash_map<std::string, BindingPtr> bindings_;  // likewise; "/name"
   // By namespace, kind and name of who gets it: "/User jane", "default/Group devs".
   absl::flat_hash_map<std::string, std::vector<Grant>> grants_;
-  bool is_settled_ = true;
 };
 
 }  // namespace pintle::server::kube

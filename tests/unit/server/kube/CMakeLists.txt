@@ -60,6 +60,7 @@ pintle_test(kube_selection_test
     selection/projection_test.cc
     storage/face_damage_test.cc
   THREADED
+    authorization/cluster_role_set_test.cc
     authorization/node_graph_test.cc
     authorization/role_rules_test.cc
     flowcontrol/heavy_users_test.cc
