@@ -97,6 +97,7 @@ pintle_sources(pintle_kube
     registry/plan_store.cc
     registry/plan_update.cc
     registry/server_write.cc
+    request/custom_resources.cc
     request/media.cc
     request/object_body.cc
     request/registry.cc

@@ -1,6 +1,5 @@
 #include "server/kube/apiextensions/custom_kinds.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -32,23 +31,20 @@ CustomKinds::CustomKinds(Store& store, std::vector<const Resource*> built_in)
                 {.forget =
                      [this] {
                        definitions_.clear();
+                       waiting_for_names_.clear();
+                       served_ = {};
                        changed_ = true;
                      },
                  .put = [this](const kv::KeyValueView& pair) { Take(pair); },
-                 .remove =
-                     [this](std::string_view key) {
-                       const auto found = definitions_.find(NameInKey(key));
-                       if (found != definitions_.end()) definitions_.erase(found);
-                       changed_ = true;
-                     }}),
-      registry_(std::make_shared<const Registry>(built_in_, Registry::Resources())) {}
+                 .remove = [this](std::string_view key) { Remove(NameInKey(key)); }}),
+      registry_(std::make_shared<const Registry>(built_in_, CustomResources())) {}
 
 RegistryPtr CustomKinds::registry() {
   const std::lock_guard lock(mutex_);
   if (!follower_.has_news() && !changed_) return registry_;
   follower_.CatchUp();
   if (std::exchange(changed_, false) || registry_->gap() != follower_.gap()) {
-    MakeRegistry();
+    registry_ = std::make_shared<const Registry>(built_in_, served_, follower_.gap());
     OfferFreedNames();
   }
   return registry_;
@@ -56,41 +52,34 @@ RegistryPtr CustomKinds::registry() {
 
 void CustomKinds::Take(const kv::KeyValueView& pair) {
   const Json object = ParseStored(pair.value);
-  changed_ = true;
-  Definition& definition = definitions_[std::string(NameInKey(pair.key))];
-  definition = {pair.create_revision,
-                {},
-                !At(object, {"metadata", "deletionTimestamp"}).is_null(),
-                !HasCondition(object, "NamesAccepted")};
+  const std::string name(NameInKey(pair.key));
+  Remove(name);
+  Definition& definition = definitions_[name];
+  definition.is_ending = !At(object, {"metadata", "deletionTimestamp"}).is_null();
+  if (!definition.is_ending && !HasCondition(object, "NamesAccepted"))
+    waiting_for_names_.insert(name);
   if (!HasCondition(object, "Established")) return;
   for (Resource& row :
-       MakeCustomRows(object, std::string(pair.key), pair.create_revision, pair.mod_revision))
-    definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
+       MakeCustomRows(object, std::string(pair.key), pair.create_revision, pair.mod_revision)) {
+    definition.served.push_back({std::make_shared<const Resource>(std::move(row)),
+                                 pair.create_revision, definition.served.size()});
+    served_.Add(definition.served.back());
+  }
 }
 
-void CustomKinds::MakeRegistry() {
-  std::vector<const Definition*> oldest_first;
-  for (const auto& definition : definitions_) oldest_first.push_back(&definition.second);
-  std::sort(oldest_first.begin(), oldest_first.end(), [](const Definition* a, const Definition* b) {
-    return a->create_revision < b->create_revision;
-  });
-  Registry::Resources rows;
-  for (const Definition* definition : oldest_first)
-    rows.insert(rows.end(), definition->rows.begin(), definition->rows.end());
-  // Groups in the alphabet's order, as discovery shows them.
-  std::stable_sort(rows.begin(), rows.end(),
-                   [](const auto& a, const auto& b) { return a->group < b->group; });
-  registry_ = std::make_shared<const Registry>(built_in_, std::move(rows), follower_.gap());
+void CustomKinds::Remove(std::string_view name) {
+  changed_ = true;
+  const auto found = definitions_.find(name);
+  if (found == definitions_.end()) return;
+  for (const CustomResources::Entry& entry : found->second.served) served_.Remove(entry);
+  waiting_for_names_.erase(found->first);
+  definitions_.erase(found);
 }
 
 void CustomKinds::OfferFreedNames() {
   // A name that is free here may have been taken.
-  if (!store_.in_step() || !registry_->is_complete()) return;
-  std::vector<std::string> waiting;
-  for (const auto& [name, definition] : definitions_) {
-    if (definition.waits_for_names && !definition.is_ending) waiting.push_back(name);
-  }
-  if (!waiting.empty()) RetryNames(store_, registry_, std::move(waiting));
+  if (!store_.in_step() || !registry_->is_complete() || waiting_for_names_.empty()) return;
+  RetryNames(store_, registry_, {waiting_for_names_.begin(), waiting_for_names_.end()});
 }
 
 std::vector<std::string> CustomKinds::TerminatingCrds() {

@@ -12,7 +12,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/kube/request/registry.h"
@@ -38,20 +40,20 @@ class CustomKinds {
 
  private:
   void Take(const kv::KeyValueView& pair);
-  void MakeRegistry();
+  void Remove(std::string_view name);
   void OfferFreedNames();
 
   struct Definition {
-    int64_t create_revision = 0;  // the oldest has the names
-    Registry::Resources rows;
+    std::vector<CustomResources::Entry> served;
     bool is_ending = false;
-    bool waits_for_names = false;
   };
 
   Store& store_;
   const std::vector<const Resource*> built_in_;  // that are served
   std::mutex mutex_;  // guards what follows; held while definitions are parsed
   std::map<std::string, Definition, std::less<>> definitions_;
+  std::set<std::string, std::less<>> waiting_for_names_;
+  CustomResources served_;
   bool changed_ = false;
   StoreFollower follower_;
   RegistryPtr registry_;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "object/model/document/path.h"
 #include "object/model/kinds/apiserver/webhook_client.h"
 #include "object/model/kinds/status_error.h"
@@ -15,21 +16,30 @@
 namespace pintle::server::kube {
 namespace {
 
-// What the other resources of its group are called, whatever their version.
+// Those of a CRD's names that other resources of its group have, whatever their version.
 struct TakenNames {
   std::set<Json> resources, kinds;
 };
 
 TakenNames NamesTakenFrom(const Registry& registry, const Json& definition) {
-  const std::string group = StringAt(definition, {"spec", "group"});
-  const std::string plural = StringAt(definition, {"spec", "names", "plural"});
-  TakenNames taken;
-  for (const Resource* row : registry.resources()) {
-    if (row->group != group || (row->shape != nullptr && row->plural == plural)) continue;
-    taken.resources.insert({Json(row->plural), Json(row->singular)});
-    for (const std::string& name : row->short_names) taken.resources.emplace(name);
-    taken.kinds.insert({Json(row->kind), Json(row->ListKind())});
+  const Json& names = At(definition, {"spec", "names"});
+  const std::string plural = StringAt(names, {"plural"});
+  absl::flat_hash_set<std::string> wanted;
+  for (const Json& field : names) {
+    for (const Json& name : field) wanted.insert(StringAt(name, {}));  // a string is its own item
   }
+  TakenNames taken;
+  const auto note = [&wanted](const std::string& name, std::set<Json>& into) {
+    if (wanted.contains(name)) into.emplace(name);
+  };
+  registry.ForEachOf(StringAt(definition, {"spec", "group"}), [&](const Resource& row) {
+    if (row.shape != nullptr && row.plural == plural) return;
+    note(row.plural, taken.resources);
+    note(row.singular, taken.resources);
+    for (const std::string& name : row.short_names) note(name, taken.resources);
+    note(row.kind, taken.kinds);
+    note(row.ListKind(), taken.kinds);
+  });
   return taken;
 }
 

@@ -67,12 +67,10 @@ void Availability::SetHung(const RemoteApi& api, bool is_hung) {
 
 // kube-apiserver registers the group versions of CRDs like this, and would remove them again.
 void Availability::DropIfUnserved(const RoundPtr& round, const RemoteApi& api) {
-  const auto serves = [&](const Resource* each) {
-    return each->group == api.group && each->version == api.version;
-  };
+  const auto serves = [&](const Resource* each) { return each->version == api.version; };
   const StoreView view = face_.store.view();  // the registry is at least as new
   const RegistryPtr registry = face_.kinds.registry();
-  if (!registry->is_complete() || std::ranges::any_of(registry->resources(), serves) ||
+  if (!registry->is_complete() || std::ranges::any_of(registry->ResourcesOf(api.group), serves) ||
       HasKubeApiServer(view))
     return;
   const Resource& row = ApiServiceRowOfTable();

@@ -61,7 +61,8 @@ struct Call {
   std::shared_ptr<net::Charge> body_charge{};          // to the connection, until there is a ticket
 
   // What it is for: a resource, another server's API, what does not exist, or else a page.
-  RegistryPtr registry{};  // keeps the resource of `info`
+  RegistryPtr registry{};  // keeps the resource of `info`; null once a watch has begun
+  std::shared_ptr<const Resource> watched_resource{};  // which this then keeps, if it is custom
   RequestInfo info{};
   std::shared_ptr<const RemoteApi> remote{};
   std::optional<StatusError> refusal{};  // sent once it is authorized

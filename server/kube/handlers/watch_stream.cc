@@ -73,7 +73,7 @@ void AppendProtobufBookmark(const Resource& resource, int64_t revision, std::str
 
 WatchStream::WatchStream(const CallPtr& call)
     : face_(call->face),
-      registry_(call->registry),
+      kept_resource_(call->registry->Share(call->resource())),
       resource_(call->resource()),
       form_(call->form),
       exchange_(call->reply.exchange),
@@ -100,6 +100,9 @@ bool WatchStream::Open(const Call& call) {
 void WatchStream::Start(const CallPtr& call, WatchOptions options,
                         const std::optional<StoreView>& view) {
   if (!Open(*call)) return;
+  // Or each watch would keep all CRDs as they were when it began.
+  call->watched_resource = kept_resource_;
+  call->registry.reset();
   wants_bookmarks_ = options.bookmarks;
   // Keeps this alive until the client is gone or the answer is finished.
   exchange_->OnClose([self = shared_from_this()] {

@@ -88,7 +88,7 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   bool full() { return !exchange_->WantsMore(kMaxUnsentBytes); }
 
   FaceContext& face_;
-  const RegistryPtr registry_;  // keeps the resource
+  const std::shared_ptr<const Resource> kept_resource_;  // null: it is built in
   const Resource& resource_;
   const ResponseForm form_;
   const std::shared_ptr<net::HttpExchange> exchange_;

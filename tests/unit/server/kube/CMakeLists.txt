@@ -53,6 +53,7 @@ pintle_test(kube_test
 pintle_test(kube_selection_test
   SOURCES
     metrics/face_metrics_test.cc
+    request/registry_test.cc
     response/read_path_model_test.cc
     selection/change_feed_test.cc
     selection/face_large_revision_test.cc
