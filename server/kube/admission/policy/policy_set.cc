@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {
@@ -36,12 +37,13 @@ void PolicySet::SetStatic(const StaticManifests& manifests) {
 }
 
 void PolicySet::Bind() {
-  std::map<std::string_view, std::shared_ptr<const AdmissionPolicy>> by_name;
-  for (const auto& each : policies_.all()) by_name[each.second->name] = each.second;
+  absl::flat_hash_map<std::string_view, const std::shared_ptr<const AdmissionPolicy>*> by_name;
+  by_name.reserve(policies_.all().size());
+  for (const auto& each : policies_.all()) by_name[each.second->name] = &each.second;
   List bound = *static_;
   for (const auto& each : bindings_.all()) {
     const auto found = by_name.find(each.second->policy);
-    if (found != by_name.end()) bound.push_back({found->second, each.second});
+    if (found != by_name.end()) bound.push_back({*found->second, each.second});
   }
   bound_ = std::make_shared<const List>(std::move(bound));
 }

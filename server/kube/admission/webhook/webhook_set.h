@@ -17,7 +17,7 @@ namespace pintle::server::kube {
 
 class WebhookSet {
  public:
-  using List = std::vector<Webhook>;
+  using List = std::vector<std::shared_ptr<const Webhook>>;
   using ListPtr = std::shared_ptr<const List>;
 
   // `store` outlives this.
@@ -25,6 +25,7 @@ class WebhookSet {
 
   // Null: none can match the request. An error: a configuration that might match is unreadable.
   Result<ListPtr> For(const RequestInfo& info);
+  ListPtr All();  // that can be read
   void SetStatic(const StaticManifests& manifests);
 
  private:

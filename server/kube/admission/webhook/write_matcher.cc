@@ -9,18 +9,20 @@ namespace pintle::server::kube {
 namespace {
 
 bool HasWordOrStar(const Json& list, std::string_view word) {
-  return std::any_of(list.begin(), list.end(),
-                     [&](const Json& each) { return each == "*" || each == word; });
+  return std::any_of(list.begin(), list.end(), [&](const Json& each) {
+    const auto* text = each.get_ptr<const std::string*>();
+    return text != nullptr && (*text == "*" || *text == word);
+  });
 }
 
 // "pods", "pods/status", "pods/*", "*" (without subresources), "*/*", "*/status".
 bool NamesResource(const Json& rule, std::string_view plural, std::string_view subresource) {
   const Json& names = At(rule, {"resources"});
   return std::any_of(names.begin(), names.end(), [&](const Json& each) {
-    const std::string name = each.get<std::string>();
+    const std::string_view name = each.get_ref<const std::string&>();
     const size_t slash = name.find('/');
-    const std::string wanted = name.substr(0, slash);
-    const std::string part = slash == std::string::npos ? "" : name.substr(slash + 1);
+    const std::string_view wanted = name.substr(0, slash);
+    const std::string_view part = slash == std::string::npos ? "" : name.substr(slash + 1);
     return (wanted == "*" || wanted == plural) && (part == "*" || part == subresource);
   });
 }

@@ -180,8 +180,8 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
   Result<std::optional<Invocation>> FindNext() const {
     std::optional<Invocation> found;
     for (size_t i = next_; i < hooks_.size() && !found; ++i) {
-      if (!request_.reinvocation.ShouldInvoke(&hooks_[i])) continue;
-      KUBE_ASSIGN_OR_RETURN(found, InvocationOf(*call_, hooks_[i], request_));
+      if (!request_.reinvocation.ShouldInvoke(hooks_[i].get())) continue;
+      KUBE_ASSIGN_OR_RETURN(found, InvocationOf(*call_, *hooks_[i], request_));
       if (found) found->index = i;
     }
     return found;
@@ -204,7 +204,7 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
 
   // A patch that cannot be applied rejects the write whatever the failurePolicy is, as upstream.
   Result<Done> TakePatch() {
-    const Webhook& hook = hooks_[next_];
+    const Webhook& hook = *hooks_[next_];
     if (const Result<Done> applied = Mutate(); !applied.ok())
       return FailedToCall(hook, applied.error().message);
     if (hook.again) request_.reinvocation.NoteInvoked(&hook);
@@ -229,7 +229,7 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
 
   // `rest`: further members of the annotation's JSON, which has upstream's order of keys.
   void Note(std::string_view kind, std::string_view rest) {
-    const Webhook& hook = hooks_[next_];
+    const Webhook& hook = *hooks_[next_];
     (*request_.context.audit_notes)[StrCat(kind, PlaceOf(request_, true, next_))] =
         StrCat("{\"configuration\":", Dump(hook.configuration), ",\"webhook\":", Dump(hook.name),
                rest, "}");
@@ -258,10 +258,10 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
 Result<std::vector<Invocation>> InvocationsOf(const Call& call, const WebhookSet::List& hooks,
                                               AdmissionRequest& request) {
   std::vector<Invocation> invocations;
-  for (const Webhook& hook : hooks) {
+  for (const auto& hook : hooks) {
     const Invocation* previous = invocations.empty() ? nullptr : &invocations.back();
     KUBE_ASSIGN_OR_RETURN(std::optional<Invocation> found,
-                          InvocationOf(call, hook, request, previous));
+                          InvocationOf(call, *hook, request, previous));
     if (!found) continue;
     found->index = invocations.size();  // upstream counts only those that match
     invocations.push_back(*std::move(found));
