@@ -8,7 +8,6 @@
 #include "server/kube/allocator/service_ranges.h"
 #include "server/kube/controlplane/authentication_objects.h"
 #include "server/kube/controlplane/face_addresses.h"
-#include "server/kube/controlplane/flow_keeper.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
@@ -157,7 +156,7 @@ std::vector<StoreTxn> Bootstrap::Plan(const StoreView& view, const CasPtr& cas) 
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
   if (!is_published()) txns.push_back(PlanChangedCas(face_, *cas, view));
   txns.push_back(compactor_.PlanMarker(view));
-  for (StoreTxn& txn : PlanFlowObjects(face_, view)) txns.push_back(std::move(txn));
+  for (StoreTxn& txn : flow_.Plan(view)) txns.push_back(std::move(txn));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
   std::erase_if(txns, [](const StoreTxn& txn) { return txn.empty(); });
   return txns;

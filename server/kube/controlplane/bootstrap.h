@@ -14,6 +14,7 @@
 #include "absl/functional/any_invocable.h"
 #include "base/mutex.h"
 #include "server/kube/controlplane/compactor.h"
+#include "server/kube/controlplane/flow_keeper.h"
 #include "server/kube/controlplane/policy_keeper.h"
 #include "server/kube/handlers/face_context.h"
 
@@ -23,6 +24,7 @@ class Bootstrap {
  public:
   Bootstrap(FaceContext& face, Compactor& compactor)
       : face_(face),
+        flow_(face),
         policy_(face),
         compactor_(compactor),
         cas_(std::make_shared<const PublishedCas>(face.options.published_cas)) {}
@@ -48,6 +50,7 @@ class Bootstrap {
   void PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds, Finished next);
 
   FaceContext& face_;
+  FlowKeeper flow_;
   PolicyKeeper policy_;
   Compactor& compactor_;
   std::atomic<bool> done_ = false;
