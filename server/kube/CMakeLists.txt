@@ -218,6 +218,7 @@ pintle_sources(pintle_kube
     controlplane/control_plane.cc
     controlplane/face_addresses.cc
     controlplane/flow_keeper.cc
+    controlplane/outdated_state.cc
     controlplane/policy_keeper.cc
     controlplane/quota_keeper.cc
     controlplane/task_runner.cc

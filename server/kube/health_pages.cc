@@ -12,6 +12,7 @@
 #include "server/kube/admission/plugin_times.h"
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/controlplane/control_plane.h"
+#include "server/kube/controlplane/outdated_state.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/selection/index_set.h"
@@ -227,6 +228,7 @@ void AddEncryptionMetrics(const Encryption& encryption, admin::Page& page) {
 }
 
 void SendMetrics(FaceContext& face, const Reply& reply) {
+  DropOutdatedSeries(face);
   admin::Page page;
   face.metrics->AddTo(page, *face.kinds.registry(), face.store.view());
   face.flow.AddTo(page);

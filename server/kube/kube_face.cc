@@ -182,7 +182,7 @@ class KubeFace::Impl final : public net::HttpHandler {
   const std::unique_ptr<Store> store_;
   FaceContext face_;
   AuthorizerChain* chain_ = nullptr;  // face_.authorizer
-  ControlPlane control_plane_{face_};
+  ControlPlane control_plane_{face_, [this] { pages_.DropOutdated(); }};
   MetaPages pages_{face_};
 };
 

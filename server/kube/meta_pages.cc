@@ -37,6 +37,13 @@ bool MetaPages::Handle(const CallPtr& call) {
   return HandleDiscovery(call->request, call->reply) || openapi_.Handle(call) || HandleIssuer(call);
 }
 
+void MetaPages::DropOutdated() {
+  const RegistryPtr registry = face_.kinds.registry();
+  openapi_.DropOutdated(*registry);
+  const base::MutexLock lock(mutex_);
+  if (documents_.sources.registry != registry) documents_ = {};
+}
+
 std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const Sources& sources,
                                                              const std::string& name,
                                                              absl::FunctionRef<Json()> make) {
@@ -65,6 +72,12 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
   const auto table = [&](DiscoveryForm form = DiscoveryForm::kPlain) {
     return MakeDiscoveryTable(sources.registry->resources(), sources.api_services, form);
   };
+  // A client may ask for every group in turn, so one group's page does not sort all others.
+  const auto table_of = [&](std::string_view group) {
+    std::erase_if(sources.api_services, [group](const auto& each) { return each.group != group; });
+    return MakeDiscoveryTable(sources.registry->ResourcesOf(group), sources.api_services,
+                              DiscoveryForm::kPlain);
+  };
   if (path == "/" || path == "/api" || path == "/apis") {
     const std::optional<std::string> version =
         path == "/" ? std::nullopt : AggregatedVersion(request.headers.Get("accept"));
@@ -80,15 +93,16 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
     Reply{.exchange = reply.exchange, .warnings = reply.warnings}.Send(
         200, VersionDocument());  // in JSON
   } else if (path == "/api/v1") {
-    reply.Send(200, *ApiResources(table(), "", "v1"));
+    reply.Send(200, *ApiResources(table_of(""), "", "v1"));
   } else if (path.starts_with("/apis/")) {
     const std::string_view rest = path.substr(6);
     const size_t slash = rest.find('/');
     if (slash == 0 || std::ranges::count(rest, '/') > 1) return false;
+    const std::string_view group = rest.substr(0, slash);
     const std::optional<Json> document =
         slash == std::string_view::npos
-            ? ApiGroup(table(), rest)
-            : ApiResources(table(), rest.substr(0, slash), rest.substr(slash + 1));
+            ? ApiGroup(table_of(group), group)
+            : ApiResources(table_of(group), group, rest.substr(slash + 1));
     if (!document) return false;
     reply.Send(200, *document);
   } else {

@@ -20,6 +20,9 @@ class MetaPages {
 
   // True when the path is one of these pages; the exchange is then answered, now or later.
   bool Handle(const CallPtr& call);
+  // The cached documents would keep deleted CRDs until somebody asks for them again.
+  // It waits for an OpenAPI document that is being built.
+  void DropOutdated();
 
  private:
   struct Document {

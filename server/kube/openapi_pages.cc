@@ -68,21 +68,29 @@ struct OpenApiPages::Request {
   bool is_known() const { return Contains(known_etags, etag()); }
 };
 
-OpenApiPages::OpenApiPages(FaceContext& face)
-    : face_(face), documents_(BuiltInSchema(), GitVersion()) {}
+void OpenApiPages::DropOutdated(const Registry& current) {
+  const base::MutexLock lock(mutex_);
+  if (2 * current.custom_count() >= max_custom_count_) return;
+  compressed_.Clear();
+  documents_.reset();
+  registry_.reset();
+  max_custom_count_ = 0;
+}
 
 void OpenApiPages::Build(Request& request) {
   const base::MutexLock lock(mutex_);
+  if (!documents_) documents_.emplace(BuiltInSchema(), GitVersion());
   if (registry_ != request.registry) {
+    max_custom_count_ = std::max(max_custom_count_, request.registry->custom_count());
     const RegistryPtr older = std::exchange(registry_, nullptr);  // in case this throws
-    documents_.SetResources(request.registry->resources());
+    documents_->SetResources(request.registry->resources());
     registry_ = request.registry;
   }
   if (request.path == kV2Path) {
-    request.body = request.as_protobuf ? documents_.V2Protobuf() : documents_.V2Json();
+    request.body = request.as_protobuf ? documents_->V2Protobuf() : documents_->V2Json();
   } else {
-    request.body = request.path == kV3Path ? documents_.V3Index()
-                                           : documents_.V3(GroupVersionIn(request.path));
+    request.body = request.path == kV3Path ? documents_->V3Index()
+                                           : documents_->V3(GroupVersionIn(request.path));
   }
   if (request.accepts_gzip && request.body->size > CompressingExchange::kThresholdBytes &&
       !request.is_outdated() && !request.is_known())

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/mutex.h"
@@ -20,6 +21,7 @@ class CompressedDocuments {
   explicit CompressedDocuments(size_t max_bytes) : max_bytes_(max_bytes) {}
 
   base::SharedBytes Of(const OpenApiDocuments::BodyPtr& body);
+  void Clear() { entries_.clear(); }
 
  private:
   struct Entry {
@@ -35,10 +37,13 @@ class OpenApiPages {
  public:
   static constexpr size_t kMaxCompressedBytes = size_t{32} << 20;
 
-  explicit OpenApiPages(FaceContext& face);
+  explicit OpenApiPages(FaceContext& face) : face_(face) {}
 
   // True if there is such a document; the exchange then gets it, now or later.
   bool Handle(const CallPtr& call);
+  // Forgets all documents once half of their custom resources are gone. Until then, the parts that
+  // the next documents can reuse are worth more than the memory of the others.
+  void DropOutdated(const Registry& current);
 
  private:
   struct Request;
@@ -48,8 +53,9 @@ class OpenApiPages {
   FaceContext& face_;
   base::Mutex mutex_;
   RegistryPtr registry_ ABSL_GUARDED_BY(mutex_);  // owns the resources of documents_
-  OpenApiDocuments documents_ ABSL_GUARDED_BY(mutex_);
+  std::optional<OpenApiDocuments> documents_ ABSL_GUARDED_BY(mutex_);
   CompressedDocuments compressed_ ABSL_GUARDED_BY(mutex_){kMaxCompressedBytes};
+  size_t max_custom_count_ ABSL_GUARDED_BY(mutex_) = 0;  // that documents_ has had
 };
 
 }  // namespace pintle::server::kube

@@ -2,14 +2,17 @@
 
 #include <utility>
 
+#include "net/io/guarded_executor.h"
 #include "server/kube/apiextensions/definition_cleanup.h"
 #include "server/kube/authorization/node_graph.h"
+#include "server/kube/controlplane/outdated_state.h"
 #include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr absl::Duration kTaskInterval = absl::Seconds(5);
+constexpr absl::Duration kSeriesInterval = absl::Minutes(1);  // and before each scrape
 
 // Loading it takes seconds in a large cluster. A member begins that as it starts, instead of when
 // the first nodes are already waiting.
@@ -21,7 +24,10 @@ void KeepNodeGraph(FaceContext& face, net::Executor& executor) {
 
 }  // namespace
 
-ControlPlane::ControlPlane(FaceContext& face) : face_(face), runner_(face.store, Tasks()) {}
+ControlPlane::ControlPlane(FaceContext& face, std::function<void()> drop_outdated_pages)
+    : face_(face),
+      drop_outdated_pages_(std::move(drop_outdated_pages)),
+      runner_(face.store, Tasks()) {}
 
 std::vector<Task> ControlPlane::Tasks() {
   std::vector<Task> tasks = {
@@ -52,6 +58,18 @@ std::vector<Task> ControlPlane::Tasks() {
     if (!face_.store.IsForeign()) KeepNodeGraph(face_, round->executor);
   }));
   tasks.push_back({IndexSet::kSweepInterval, [this](const RoundPtr&) { face_.indexes->Sweep(); }});
+  // A member whose API is unused has nothing to drop, and need not parse any CRD.
+  tasks.push_back({kTaskInterval, [this](const RoundPtr& round) {
+                     if (!is_bootstrapped()) return;
+                     DropOutdatedCaches(face_);
+                     net::Executor* const worker = face_.options.openapi_worker;
+                     (worker == nullptr ? round->executor : *worker).Post([this, round] {
+                       net::InvokeGuarded("dropping outdated documents", drop_outdated_pages_);
+                     });
+                   }});
+  tasks.push_back({kSeriesInterval, [this](const RoundPtr&) {
+                     if (is_bootstrapped()) DropOutdatedSeries(face_);
+                   }});
   return tasks;
 }
 

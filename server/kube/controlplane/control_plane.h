@@ -17,7 +17,8 @@ namespace pintle::server::kube {
 
 class ControlPlane {
  public:
-  explicit ControlPlane(FaceContext& face);
+  // `drop_outdated_pages`: frees the cached discovery and OpenAPI documents of deleted CRDs.
+  ControlPlane(FaceContext& face, std::function<void()> drop_outdated_pages);
 
   // Once. The executor stops before this is destroyed.
   void Start(net::Executor& executor) { runner_.Start(executor); }
@@ -40,6 +41,7 @@ class ControlPlane {
   Task OnceInUse(std::function<void(const RoundPtr&)> run);
 
   FaceContext& face_;
+  const std::function<void()> drop_outdated_pages_;
   Compactor compactor_{face_.store, face_.options.compaction};
   Bootstrap bootstrap_{face_, compactor_};
   FaceAddresses addresses_{face_};

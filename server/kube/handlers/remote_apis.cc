@@ -1,6 +1,6 @@
 #include "server/kube/handlers/remote_apis.h"
 
-#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "object/model/document/path.h"
@@ -46,11 +46,13 @@ std::shared_ptr<const RemoteApi> RemoteApis::Find(std::string_view path) {
   const std::string_view version = rest.substr(0, rest.find('/'));
   const std::lock_guard lock(mutex_);
   apis_.CatchUp();
-  const auto& all = apis_.all();
-  const auto found = std::find_if(all.begin(), all.end(), [&](const auto& each) {
-    return each.second->group == group && each.second->version == version;
-  });
-  return found == all.end() || found->second->is_local() ? nullptr : found->second;
+  if (apis_.all().empty()) return nullptr;
+  // Validation gives every APIService this name.
+  static const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
+  const auto found = apis_.all().find(StrCat(row.storage_prefix, "/", version, ".", group));
+  if (found == apis_.all().end()) return nullptr;
+  const std::shared_ptr<const RemoteApi>& api = found->second;
+  return api->group == group && api->version == version && !api->is_local() ? api : nullptr;
 }
 
 RemoteApis::List RemoteApis::All() {
@@ -68,18 +70,22 @@ void RemoteApis::Record(const RemoteApi& api, std::optional<Json> resources) {
     checked_.erase(api.backend);
     return;
   }
-  const auto [known, is_new] = checked_.try_emplace(api.backend);
+  const auto known = checked_.try_emplace(api.backend).first;
   if (!resources) {
     known->second = nullptr;
   } else if (known->second == nullptr || *known->second != *resources) {
     // Only then, because a new pointer invalidates the cached documents.
     known->second = std::make_shared<const Json>(*std::move(resources));
   }
-  if (!is_new) return;
-  std::erase_if(checked_, [&](const auto& checked) {
-    return std::ranges::none_of(
-        apis_.all(), [&](const auto& each) { return each.second->backend == checked.first; });
-  });
+}
+
+void RemoteApis::DropOutdated() {
+  const std::lock_guard lock(mutex_);
+  apis_.CatchUp();
+  if (checked_.empty() || !apis_.CheckComplete().ok()) return;
+  std::set<std::string_view> backends;
+  for (const auto& each : apis_.all()) backends.insert(each.second->backend);
+  std::erase_if(checked_, [&](const auto& each) { return !backends.contains(each.first); });
 }
 
 bool RemoteApis::IsCurrent(const RemoteApi& api) {

@@ -41,6 +41,7 @@ class RemoteApis {
 
   // The result of this member's last check: the API's resources, or nullopt if it failed.
   void Record(const RemoteApi& api, std::optional<Json> resources);
+  void DropOutdated();  // the results of backends that are gone
   bool IsCurrent(const RemoteApi& api);
   // The available APIs that this member has not checked yet.
   List Unchecked();

@@ -111,6 +111,22 @@ void ApiMetrics::RecordHealthCheck(std::string_view name, std::string_view type,
   health_checks_.Record(LabelValues({name, type, passed ? "success" : "error"}), 1);
 }
 
+void ApiMetrics::DropOutdated(const Subjects& subjects) {
+  using Values = MetricFamily::Values;
+  const auto has_resource = [&](Values labels) {
+    return labels[0].empty() || subjects.has_resource(labels[0], labels[1], labels[2]);
+  };
+  for (MetricFamily* family : {&watch_events_, &deprecated_uses_}) family->DropUnless(has_resource);
+  // These begin with the component.
+  for (MetricFamily* family :
+       {&requests_, &durations_, &sli_durations_, &response_sizes_, &terminations_, &long_running_})
+    family->DropUnless([&](Values labels) { return has_resource(labels.subspan(1)); });
+  for (MetricFamily* family :
+       {&webhook_durations_, &webhook_requests_, &webhook_rejections_, &webhooks_failed_open_})
+    family->DropUnless([&](Values labels) { return subjects.has_webhook(labels[0]); });
+  unavailable_apis_.DropUnless([&](Values labels) { return subjects.has_api_service(labels[0]); });
+}
+
 void ApiMetrics::AddHealthChecksTo(admin::Page& page) const {
   health_.AddTo(page);
   health_checks_.AddTo(page);

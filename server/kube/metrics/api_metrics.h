@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "net/http/http.h"
 #include "server/activity/activity.h"
@@ -48,6 +49,16 @@ class ApiMetrics {
   void RecordWatchEvents(const Resource& resource, size_t count);
   // `type`: "healthz", "livez" or "readyz".
   void RecordHealthCheck(std::string_view name, std::string_view type, bool passed);
+
+  // What label values can name. The resource is empty in the series of an aggregated API.
+  struct Subjects {
+    absl::FunctionRef<bool(std::string_view group, std::string_view version,
+                           std::string_view resource)>
+        has_resource;
+    absl::FunctionRef<bool(std::string_view name)> has_webhook, has_api_service;
+  };
+  // Removes the series of what no longer exists.
+  void DropOutdated(const Subjects& subjects);
 
   void AddHealthChecksTo(admin::Page& page) const;  // for /metrics/slis
   // With the objects that `view` holds of each resource.

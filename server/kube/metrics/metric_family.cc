@@ -19,10 +19,12 @@ std::string LabelValues(std::initializer_list<std::string_view> values) {
 void MetricFamily::Record(const std::string& label_values, double value) {
   const base::MutexLock lock(mutex_);
   auto found = series_.find(label_values);
+  const bool is_gauge = definition_.type == Type::kGauge;
   if (found == series_.end())
-    found = series_.try_emplace(series_.size() < kMaxSeries ? label_values : "").first;
+    found = series_.try_emplace(is_gauge || series_.size() < kMaxSeries ? label_values : "").first;
   Series& series = found->second;
   series.sum += value;
+  if (is_gauge && series.sum == 0 && series_.size() > kMaxSeries) series_.erase(found);
   if (definition_.type != Type::kHistogram) return;
   const std::vector<double>& buckets = definition_.buckets;
   series.counts.resize(buckets.size() + 1);
@@ -31,7 +33,25 @@ void MetricFamily::Record(const std::string& label_values, double value) {
 
 void MetricFamily::Set(const std::string& label_values, double value) {
   const base::MutexLock lock(mutex_);
-  if (series_.size() < kMaxSeries) series_[label_values].sum = value;
+  if (series_.size() < kMaxSeries) series_[label_values] = {value, {}, /*is_set=*/true};
+}
+
+void MetricFamily::DropUnless(absl::FunctionRef<bool(Values)> exists) {
+  std::vector<std::string> gone;
+  {
+    const base::MutexLock lock(mutex_);
+    for (const auto& [joined, series] : series_) gone.push_back(joined);
+  }
+  std::erase_if(gone, [&](const std::string& joined) {
+    return joined.empty() || exists(Split(joined, '\0'));
+  });
+  const base::MutexLock lock(mutex_);
+  for (const std::string& joined : gone) {
+    const auto found = series_.find(joined);
+    if (found == series_.end()) continue;
+    const Series& series = found->second;
+    if (definition_.type != Type::kGauge || series.is_set || series.sum == 0) series_.erase(found);
+  }
 }
 
 void MetricFamily::AddTo(admin::Page& page) const {

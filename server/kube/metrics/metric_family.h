@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "base/mutex.h"
 
 namespace pintle::server::admin {
@@ -23,7 +25,8 @@ std::string LabelValues(std::initializer_list<std::string_view> values);
 
 class MetricFamily {
  public:
-  // CRDs and webhooks come and go. Beyond this, new series are counted with every label "other".
+  // Beyond this, new series are counted with every label "other". A gauge must go down where it
+  // went up, so it gets its series anyway, until that is back at zero.
   static constexpr size_t kMaxSeries = 20'000;
 
   enum class Type { kCounter, kGauge, kHistogram };
@@ -41,11 +44,16 @@ class MetricFamily {
   void Record(const std::string& label_values, double value);
   void Set(const std::string& label_values, double value);  // of a gauge
   void AddTo(admin::Page& page) const;
+  // Removes the series for whose label values `exists` is false, except a gauge that still counts
+  // something. `exists` runs without the lock.
+  using Values = std::span<const std::string_view>;
+  void DropUnless(absl::FunctionRef<bool(Values)> exists);
 
  private:
   struct Series {
     double sum = 0;
     std::vector<uint64_t> counts;  // of a histogram
+    bool is_set = false;           // rather than counted
   };
 
   const Definition definition_;

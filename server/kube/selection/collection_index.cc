@@ -229,6 +229,13 @@ void CollectionIndex::End(absl::Status status) {
   scheduler_->Schedule(scheduler_);  // for the waiters
 }
 
+void CollectionIndex::Retire() {
+  const base::MutexLock lock(mutex_);
+  End(absl::AbortedError("the CRD has changed"));
+  feed_.Trim(feed_.revision(), /*max_bytes=*/0);
+  Charge();
+}
+
 bool CollectionIndex::is_loading() const {
   const base::MutexLock lock(mutex_);
   return status_.ok() && subscription_ == nullptr;

@@ -53,6 +53,9 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   bool is_loading() const;
   // Why it has ended; OK while it has not.
   absl::Status status() const;
+  // Ends it and frees its content, however long its users hold it.
+  void Retire();
+  const Resource& resource() const { return resource_; }
 
   struct Lookup {
     std::optional<Candidates> candidates;  // nullopt: the store has to be scanned

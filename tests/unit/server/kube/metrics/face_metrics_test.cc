@@ -121,6 +121,21 @@ TEST(MetricFamily, HasABoundedNumberOfSeries) {
   EXPECT_TRUE(Contains(page.Text(), "calls{name=\"other\"} 7\n"));
 }
 
+TEST(MetricFamily, KeepsAGaugeUntilItIsBackAtZero) {
+  MetricFamily family({"open", "Open.", MetricFamily::Type::kGauge, {"name"}});
+  const auto drop_and_list = [&family] {
+    family.DropUnless([](MetricFamily::Values) { return false; });
+    admin::Page page;
+    family.AddTo(page);
+    return page.Text();
+  };
+  for (size_t i = 0; i < MetricFamily::kMaxSeries; ++i) family.Record(LabelValues({StrCat(i)}), 0);
+  family.Record(LabelValues({"last"}), 1);
+  EXPECT_THAT(drop_and_list(), HasSubstr("open{name=\"last\"} 1\n"));
+  family.Record(LabelValues({"last"}), -1);
+  EXPECT_THAT(drop_and_list(), Not(HasSubstr("open{")));
+}
+
 TEST_F(FaceTest, HealthChecksCanBeAskedAloneOrExcluded) {
   for (const char* path : {"/readyz/ping", "/readyz/etcd?verbose", "/livez/etcd",
                            "/readyz?exclude=foo", "/healthz/poststarthook/rbac/bootstrap-roles"})
