@@ -41,6 +41,7 @@ void DropOutdatedSeries(FaceContext& face) {
     return api_services.contains(std::string(name));
   };
   face.metrics->DropOutdated({has_resource, has_webhook, has_api_service});
+  face.flow.DropOutdatedSeries();
 }
 
 }  // namespace pintle::server::kube

@@ -3,15 +3,16 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "object/text.h"
 #include "server/admin/page.h"
 
 namespace pintle::server::kube {
 namespace {
 
-std::vector<FlowObject> FlowObjectsOf(const KeptObjects<FlowObject>& kept) {
-  std::vector<FlowObject> objects;
-  for (const auto& [key, object] : kept.all()) objects.push_back(object);
+FlowRules::Objects FlowObjectsOf(const KeptObjects<FlowObject>& kept) {
+  FlowRules::Objects objects;
+  for (const auto& [key, object] : kept.all()) objects.push_back(&object);
   return objects;
 }
 
@@ -40,13 +41,24 @@ std::shared_ptr<const FlowRules> FlowController::Rules() {
 
 // A flow is always one user's, whatever the distinguisher: its paused requests hold up nobody else.
 TicketPtr FlowController::Classify(const Attributes& request) {
-  std::shared_ptr<const FlowRules> rules = Rules();
-  const FlowSchema& schema = options_.knows_users ? rules->Match(request) : rules->exempt();
-  std::string flow = StrCat(schema.name, "/", schema.by_namespace ? request.name_space : "", "/",
+  const std::shared_ptr<const FlowRules> rules = Rules();
+  const FlowSchemaPtr& schema = options_.knows_users ? rules->Match(request) : rules->exempt();
+  std::string flow = StrCat(schema->name, "/", schema->by_namespace ? request.name_space : "", "/",
                             request.user->name);
-  return std::make_shared<Ticket>(state_,
-                                  std::shared_ptr<const FlowSchema>(std::move(rules), &schema),
-                                  std::move(flow), shares_.Of(*request.user));
+  return std::make_shared<Ticket>(state_, schema, std::move(flow), shares_.Of(*request.user));
+}
+
+void FlowController::DropOutdatedSeries() {
+  const std::shared_ptr<const FlowRules> rules = Rules();
+  absl::flat_hash_set<std::string_view> labels;
+  for (const FlowSchemaPtr& schema : rules->schemas()) labels.insert(schema->metric_labels);
+  FlowMetrics& metrics = state_->metrics;
+  for (MetricFamily* family : {&metrics.dispatched, &metrics.rejected, &metrics.queued,
+                               &metrics.executing, &metrics.seats, &metrics.waits}) {
+    family->DropUnless([&](MetricFamily::Values values) {
+      return labels.contains(LabelValues({values[0], values[1]}));
+    });
+  }
 }
 
 void FlowController::AddTo(admin::Page& page) {

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <tuple>
+#include <list>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "object/model/document/path.h"
 #include "object/model/kinds/apiserver/flow_defaults.h"
 #include "object/text.h"
@@ -90,14 +91,36 @@ bool MatchesFlowRule(const FlowSchema::Rule& rule, const Attributes& request) {
   });
 }
 
-void ApplyMandatorySpecs(std::vector<FlowObject>& objects, const FlowSpecs& defaults) {
+// `mandatory` owns the objects that it puts into `objects`.
+void ApplyMandatorySpecs(FlowRules::Objects& objects, const FlowSpecs& defaults,
+                         std::list<FlowObject>& mandatory) {
   for (const char* name : {"exempt", "catch-all"}) {
-    auto found = std::ranges::find(objects, name, &FlowObject::name);
-    if (found == objects.end()) found = objects.insert(found, {name, "", nullptr});
-    const Json shares = At(found->spec, {"exempt"});
-    found->spec = defaults.at(name);
-    if (found->spec.contains("exempt") && shares.is_object()) found->spec["exempt"] = shares;
+    FlowObject& own = mandatory.emplace_back(FlowObject{name, "", defaults.at(name)});
+    const auto found = std::ranges::lower_bound(objects, own.name, {}, &FlowObject::name);
+    if (found == objects.end() || (*found)->name != name) {
+      objects.insert(found, &own);
+      continue;
+    }
+    const FlowObject& stored = *std::exchange(*found, &own);
+    own.uid = stored.uid;
+    const Json& shares = At(stored.spec, {"exempt"});
+    if (own.spec.contains("exempt") && shares.is_object()) own.spec["exempt"] = shares;
   }
+}
+
+FlowSchemaPtr PrepareFlowSchema(const FlowObject& object, const FlowObject& level) {
+  const int64_t precedence = IntAt(object.spec, {"matchingPrecedence"});
+  FlowSchema schema{
+      .name = object.name,
+      .uid = object.uid,
+      .level = level.name,
+      .level_uid = level.uid,
+      .metric_labels = LabelValues({object.name, level.name}),
+      .precedence = object.name == "exempt" ? 1 : std::max<int64_t>(precedence, 2),
+      .by_namespace = At(object.spec, {"distinguisherMethod", "type"}) == "ByNamespace",
+      .rules = {}};
+  for (const Json& rule : At(object.spec, {"rules"})) schema.rules.push_back(FlowRuleOf(rule));
+  return std::make_shared<const FlowSchema>(std::move(schema));
 }
 
 bool IsExemptLevel(const FlowObject& level) { return At(level.spec, {"type"}) == "Exempt"; }
@@ -139,37 +162,33 @@ FlowObject FlowObject::Of(const Json& object) {
           At(object, {"spec"})};
 }
 
-FlowRules::FlowRules(std::vector<FlowObject> schemas, std::vector<FlowObject> levels,
-                     int64_t seats) {
-  ApplyMandatorySpecs(schemas, DefaultFlowSchemas());
-  ApplyMandatorySpecs(levels, DefaultPriorityLevels());
+FlowRules::FlowRules(Objects schemas, Objects levels, int64_t seats) {
+  std::list<FlowObject> mandatory;
+  ApplyMandatorySpecs(schemas, DefaultFlowSchemas(), mandatory);
+  ApplyMandatorySpecs(levels, DefaultPriorityLevels(), mandatory);
   int64_t all_shares = 0, all_lendable = 0;
-  for (const FlowObject& level : levels)
-    all_shares += LevelNumber(level, "nominalConcurrencyShares");
-  for (const FlowObject& level : levels)
-    all_lendable += (levels_[level.name] = LimitsOfLevel(level, seats, all_shares)).lendable;
+  absl::flat_hash_map<std::string_view, const FlowObject*> levels_by_name;
+  for (const FlowObject* level : levels) {
+    all_shares += LevelNumber(*level, "nominalConcurrencyShares");
+    levels_by_name.emplace(level->name, level);
+  }
+  for (const FlowObject* level : levels)
+    all_lendable += (levels_[level->name] = LimitsOfLevel(*level, seats, all_shares)).lendable;
   for (auto& [name, limits] : levels_)
     limits.borrowable = std::min(limits.borrowable, all_lendable - limits.lendable);
 
-  for (const FlowObject& object : schemas) {
-    const auto level = std::ranges::find(
-        levels, StringAt(object.spec, {"priorityLevelConfiguration", "name"}), &FlowObject::name);
-    if (level == levels.end()) continue;
-    const int64_t precedence = IntAt(object.spec, {"matchingPrecedence"});
-    FlowSchema& schema = schemas_.emplace_back(FlowSchema{
-        .name = object.name,
-        .uid = object.uid,
-        .level = level->name,
-        .level_uid = level->uid,
-        .metric_labels = LabelValues({object.name, level->name}),
-        .precedence = object.name == "exempt" ? 1 : std::max<int64_t>(precedence, 2),
-        .by_namespace = At(object.spec, {"distinguisherMethod", "type"}) == "ByNamespace",
-        .rules = {}});
-    for (const Json& rule : At(object.spec, {"rules"})) schema.rules.push_back(FlowRuleOf(rule));
+  for (const FlowObject* object : schemas) {
+    FlowSchemaPtr& schema = object->prepared;
+    const auto level =
+        schema != nullptr
+            ? levels_by_name.find(schema->level)
+            : levels_by_name.find(StringAt(object->spec, {"priorityLevelConfiguration", "name"}));
+    if (level == levels_by_name.end()) continue;
+    if (schema == nullptr || schema->level_uid != level->second->uid)
+      schema = PrepareFlowSchema(*object, *level->second);
+    schemas_.push_back(schema);
   }
-  std::ranges::sort(schemas_, {}, [](const FlowSchema& schema) {
-    return std::tie(schema.precedence, schema.name);
-  });
+  std::ranges::stable_sort(schemas_, {}, &FlowSchema::precedence);
   // It matches everybody, so those after it never do.
   schemas_.erase(std::ranges::find(schemas_, "catch-all", &FlowSchema::name) + 1, schemas_.end());
 }
@@ -181,9 +200,9 @@ FlowRules FlowRules::Flat(int64_t seats) {
   return rules;
 }
 
-const FlowSchema& FlowRules::Match(const Attributes& request) const {
-  for (const FlowSchema& schema : schemas_) {
-    for (const FlowSchema::Rule& rule : schema.rules) {
+const FlowSchemaPtr& FlowRules::Match(const Attributes& request) const {
+  for (const FlowSchemaPtr& schema : schemas_) {
+    for (const FlowSchema::Rule& rule : schema->rules) {
       if (MatchesFlowRule(rule, request)) return schema;
     }
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -12,12 +13,17 @@
 
 namespace pintle::server::kube {
 
+struct FlowSchema;
+using FlowSchemaPtr = std::shared_ptr<const FlowSchema>;
+
 // Of a stored object of either kind.
 struct FlowObject {
   static FlowObject Of(const Json& object);
 
   std::string name, uid;
   Json spec;
+  // Of a schema: what FlowRules last made of it, which the next FlowRules reuse.
+  mutable FlowSchemaPtr prepared{};
 };
 
 struct FlowSchema {
@@ -46,16 +52,19 @@ struct FlowSchema {
 class FlowRules {
  public:
   // The mandatory objects apply whatever is stored. A schema without its level is ignored.
-  FlowRules(std::vector<FlowObject> schemas, std::vector<FlowObject> levels, int64_t seats);
+  // The objects are sorted by name, and no other thread uses them meanwhile.
+  using Objects = std::vector<const FlowObject*>;
+  FlowRules(Objects schemas, Objects levels, int64_t seats);
   // Without priorities: administrators are exempt, and all others queue in one level.
   static FlowRules Flat(int64_t seats);
 
-  const FlowSchema& Match(const Attributes& request) const;
-  const FlowSchema& exempt() const { return schemas_.front(); }
+  const FlowSchemaPtr& Match(const Attributes& request) const;
+  const FlowSchemaPtr& exempt() const { return schemas_.front(); }
+  const std::vector<FlowSchemaPtr>& schemas() const { return schemas_; }
   const std::map<std::string, LevelLimits>& levels() const { return levels_; }
 
  private:
-  std::vector<FlowSchema> schemas_;  // in matching order: exempt first, catch-all last
+  std::vector<FlowSchemaPtr> schemas_;  // in matching order: exempt first, catch-all last
   std::map<std::string, LevelLimits> levels_;
 };
 

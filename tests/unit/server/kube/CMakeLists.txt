@@ -52,6 +52,7 @@ pintle_test(kube_test
 
 pintle_test(kube_selection_test
   SOURCES
+    controlplane/face_outdated_state_test.cc
     metrics/face_metrics_test.cc
     request/registry_test.cc
     response/read_path_model_test.cc

@@ -22,7 +22,12 @@ FlowRules DefaultFlowRules() {
   std::vector<FlowObject> schemas, levels;
   for (const auto& [name, spec] : DefaultFlowSchemas()) schemas.push_back({name, "", spec});
   for (const auto& [name, spec] : DefaultPriorityLevels()) levels.push_back({name, "", spec});
-  return {schemas, levels, 600};
+  const auto addresses = [](const std::vector<FlowObject>& objects) {
+    FlowRules::Objects all;
+    for (const FlowObject& each : objects) all.push_back(&each);
+    return all;
+  };
+  return {addresses(schemas), addresses(levels), 600};
 }
 
 // The numbers are kube-apiserver 1.34's apiserver_flowcontrol_nominal_limit_seats.
@@ -43,7 +48,7 @@ TEST(FlowRules, TheFirstSchemaThatMatchesCounts) {
   const FlowRules rules = DefaultFlowRules();
   const auto match = [&](const char* name, const char* group, Attributes request) {
     request.user = std::make_shared<const User>(User{name, "", {group}});
-    return rules.Match(request).name;
+    return rules.Match(request)->name;
   };
   const Attributes lease{nullptr, "update", "coordination.k8s.io", "v1", "leases", "", "x"};
   const Attributes status{nullptr, "patch", "", "v1", "nodes", "status"};
