@@ -41,6 +41,7 @@ pintle_sources(pintle_kube
     authentication/static_tokens.cc
     authorization/attributes.cc
     authorization/authorizer_chain.cc
+    authorization/cluster_role_set.cc
     authorization/node_authorizer.cc
     authorization/node_graph.cc
     authorization/policy_rule.cc
@@ -96,6 +97,7 @@ pintle_sources(pintle_kube
     registry/plan_store.cc
     registry/plan_update.cc
     registry/server_write.cc
+    request/custom_resources.cc
     request/media.cc
     request/object_body.cc
     request/registry.cc
@@ -216,6 +218,7 @@ pintle_sources(pintle_kube
     controlplane/control_plane.cc
     controlplane/face_addresses.cc
     controlplane/flow_keeper.cc
+    controlplane/outdated_state.cc
     controlplane/policy_keeper.cc
     controlplane/quota_keeper.cc
     controlplane/task_runner.cc

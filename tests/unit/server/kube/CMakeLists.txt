@@ -52,7 +52,9 @@ pintle_test(kube_test
 
 pintle_test(kube_selection_test
   SOURCES
+    controlplane/face_outdated_state_test.cc
     metrics/face_metrics_test.cc
+    request/registry_test.cc
     response/read_path_model_test.cc
     selection/change_feed_test.cc
     selection/face_large_revision_test.cc
@@ -60,6 +62,7 @@ pintle_test(kube_selection_test
     selection/projection_test.cc
     storage/face_damage_test.cc
   THREADED
+    authorization/cluster_role_set_test.cc
     authorization/node_graph_test.cc
     authorization/role_rules_test.cc
     flowcontrol/heavy_users_test.cc
