@@ -12,7 +12,7 @@ set(pintle_test_seconds
   e2e_faults_behind=50 e2e_faults_network=50 e2e_three_machines=45 e2e_watch_history=45 lint_python=45 e2e_faults_process=40
   e2e_cluster_setup=90 e2e_hostile=40 e2e_key_rotation=40 e2e_fair=35 e2e_kms=35 e2e_oidc=35 e2e_operations=35 tidy=35 e2e_divergence=30
   e2e_many_leases=30 e2e_membership=30 e2e_undo=30 e2e_webhook_overload=30 kube_selection_test=30 net_tests=30
-  e2e_archive_recovery=45 e2e_history=40 e2e_undo_upstream=40 e2e_undo_random=30
+  e2e_full_store=65 e2e_archive_recovery=45 e2e_history=40 e2e_undo_upstream=40 e2e_undo_random=30
   # .ci/full
   e2e_undo_apply=80 e2e_undo_selection=80 e2e_archive_trouble=50
   sim_crash_points=390 oracle_new_seed=220 oracle_rest=170 cost=110 oracle_side_by_side=70 differential_3_4=60

@@ -72,7 +72,8 @@ class Cases:
     def compact(self):
         revision = self.api.create(CORE + "/secrets", {"metadata": {"generateName": "last-"}})["metadata"]["resourceVersion"]
         self.cluster.gateway().must("kv/compaction", {"revision": revision, "physical": True})
-        wait_for("the block to end", lambda: not any(self.cluster.metrics(i).total("pintle_store_blocked_kind") for i in range(3)))
+        wait_for("the block to end", lambda: not any(
+            self.cluster.metrics(i).total("pintle_store_blocked_kind") for i in range(3)))
 
     def test_a_controller_creates_objects_without_end(self):
         name = "boxes.t.example in the namespace default" + self.under
