@@ -71,7 +71,7 @@ struct KeySize {
   std::string_view key;
   bool live = false;  // it is not deleted
   int64_t live_bytes = 0, history_bytes = 0;
-  int64_t versions = 0, mod_revision = 0;
+  int64_t versions = 0;
   int64_t writes = 0, written_bytes = 0;  // after the revision `since`; a deletion is a write
 };
 

@@ -176,7 +176,7 @@ absl::StatusOr<std::unique_ptr<KvHash>> StoreView::StartKvHash(KvHash::Span span
 
 void StoreView::VisitSizes(std::string_view from, int64_t since, const VisitSize& visit) const {
   const auto measure = [&](const KeyEntry& entry) {
-    KeySize size{.key = entry.key(), .live = entry.live(), .mod_revision = entry.mod_revision()};
+    KeySize size{.key = entry.key(), .live = entry.live()};
     const auto add = [&](const OldVersion& version, int64_t& total) {
       const int64_t bytes = version.bytes_with_key();
       total += bytes;

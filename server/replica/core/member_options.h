@@ -85,7 +85,7 @@ struct MemberOptions {
   // How often what is left of a long lease is written down (lessor.h).
   absl::Duration lease_checkpoint_interval = absl::Minutes(5);
   int64_t quota_bytes = int64_t{2} << 30;         // of the store (quota.h); 0: none
-  std::map<std::string, int64_t> prefix_budgets;  // in bytes (space/prefix_budgets.h)
+  std::map<std::string, int64_t> prefix_budgets;  // in bytes (space/space_sharing.h)
   // Compactions that the leader proposes by itself.
   AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).

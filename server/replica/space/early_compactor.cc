@@ -61,7 +61,7 @@ void EarlyCompactor::TakeNotes(absl::Time now, const kv::ReadView& view) {
 // The key outlives the API server that wrote it, so only a recent write counts. The record
 // carries that over a restart.
 bool EarlyCompactor::KubernetesCompacts(absl::Time now, const kv::ReadView& view) {
-  const int64_t revision = SizeOfLiveKey(view, kCompactRevKey).value_or(kv::KeySize()).mod_revision;
+  const int64_t revision = FindKey(view, {kCompactRevKey, ""}).mod_revision;
   // A member that catches up also applies old writes.
   if (!claim_ || !deps_.lifecycle.Serves(Access::kKeys)) claim_ = {now, revision};
   if (revision != claim_->revision) {

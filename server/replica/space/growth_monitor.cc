@@ -8,14 +8,15 @@ namespace pintle::server::replica {
 namespace {
 
 // Growth counts half once the store has reached a new high by this share of the quota. It also
-// does after an hour, but not near the quota, where the slowest growth has to add up.
+// does after an hour, but not near the quota, where the slowest growth has to add up. A fall is
+// remembered only up to this share, or the last episode would hide the next one.
 constexpr int64_t kAgingShare = 40;
 constexpr absl::Duration kAgingInterval = absl::Hours(1);
 constexpr int64_t kNoiseShare = 1000;  // of the quota: less is neither reviewed nor named
 // Of the space that is left: what a kind must have added to be blocked, and what the store must
 // add after one block before the next.
 constexpr int64_t kBlockedGrowthShare = 16, kNextBlockShare = 8;
-constexpr int kMaxBlocks = 100;
+constexpr int kMaxBlocks = 100, kMaxNamespacesOfKind = 3;
 // Beyond this, further namespaces count only for their kind. Beyond twice this, nothing new does.
 constexpr size_t kMaxGrowthRows = 20'000;
 constexpr absl::Duration kPausePerProbe = absl::Milliseconds(20);
@@ -41,7 +42,7 @@ void GrowthMonitor::Track(std::string_view key, int64_t bytes) {
   auto row = growth_.find(kind->name_space);
   if (row == growth_.end() && growth_.size() < 2 * kMaxGrowthRows)
     row = growth_.emplace(growth_.size() < kMaxGrowthRows ? kind->name_space : kind->kind, 0).first;
-  if (row != growth_.end()) row->second += bytes;
+  if (row != growth_.end()) row->second = std::max(row->second + bytes, -quota_ / kAgingShare);
 }
 
 void GrowthMonitor::Tick(absl::Time now) {
@@ -76,6 +77,7 @@ void GrowthMonitor::Review() {
     const bool begins_or_ends = is_tracking_.exchange(tracks) != tracks;
     if (begins_or_ends) growth_.clear();
     if (begins_or_ends || used >= aged_at_bytes_ + quota_ / kAgingShare) Age(used);
+    aged_at_bytes_ = std::min(aged_at_bytes_, used + quota_ / kAgingShare);
     // The next kind is judged by what it adds after this block.
     const int64_t newest = now->blocks().empty() ? 0 : now->blocks().rbegin()->revision();
     if (newest > std::exchange(last_block_revision_, newest))
@@ -98,10 +100,16 @@ void GrowthMonitor::AddBlock(int64_t used, SpaceRecord::State& state) const {
   const int64_t last = state.blocks().empty() ? 0 : state.blocks().rbegin()->store_bytes();
   if (used < last + (quota_ - last) / kNextBlockShare || state.blocks_size() >= kMaxBlocks) return;
   const base::MutexLock lock(mutex_);
-  const auto [key, bytes] = Fastest([&](const KindKey& each) {
+  auto [key, bytes] = Fastest([&](const KindKey& each) {
     return !each.is_essential() && !FindBlock(state, each.name_space);
   });
   if (bytes <= std::max((quota_ - used) / kBlockedGrowthShare, quota_ / kNoiseShare)) return;
+  // A controller that moves from namespace to namespace would take a share of the rest in each.
+  const auto is_of_kind = [kind = key.kind](const auto& each) {
+    return each.prefix().starts_with(kind);
+  };
+  if (std::ranges::count_if(state.blocks(), is_of_kind) >= kMaxNamespacesOfKind)
+    key.name_space = key.kind;
   auto& block = *state.add_blocks();
   block.set_prefix(std::string(key.name_space));
   block.set_name(key.Text());

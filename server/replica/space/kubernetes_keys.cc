@@ -24,10 +24,10 @@ std::string_view WithNextSegment(std::string_view key, std::string_view prefix) 
 // Plain keys may begin with /registry/ too, so the prefix alone proves nothing.
 bool IsKubernetesRoot(const kv::ReadView& view, std::string_view root) {
   const auto has = [&](const char* name_space) {
-    return SizeOfLiveKey(view, std::string(root) + "namespaces/" + name_space).has_value();
+    return FindKey(view, {std::string(root) + "namespaces/" + name_space, ""}).mod_revision > 0;
   };
   if (root != kDefaultRoot) return has("default") && has("kube-system");
-  return has("default") || SizeOfLiveKey(view, kCompactRevKey).has_value();
+  return has("default") || FindKey(view, {kCompactRevKey, ""}).mod_revision > 0;
 }
 
 std::string_view BytesOfField(std::string_view message, uint32_t number) {
@@ -60,15 +60,14 @@ KubernetesRoots KubernetesRoots::Find(const kv::ReadView& view) {
   // The default is looked for by name, so that no number of other prefixes can hide it.
   if (IsKubernetesRoot(view, kDefaultRoot)) found.prefixes.emplace_back(kDefaultRoot);
   for (std::string from = "/"; found.probes < kMaxRootProbes; ++found.probes) {
-    std::string key;
-    view.VisitSizes(from, 0, [&](const kv::KeySize& size) { return (key = size.key).empty(); });
-    if (!key.starts_with('/')) break;
+    const std::string key = FindKey(view, {from, "0"}).key;  // '0' follows '/'
+    if (key.empty()) break;
     std::string_view root = WithNextSegment(key, "/");
     for (int depth = 1; !root.empty() && !IsKubernetesRoot(view, root); ++depth)
       root = depth < kMaxRootSegments ? WithNextSegment(key, root) : "";
     if (!root.empty() && root != kDefaultRoot) found.prefixes.emplace_back(root);
     from = root.empty() ? WithNextSegment(key, "/") : root;
-    from = from.empty() ? key + '\0' : from.substr(0, from.size() - 1) + '0';  // '0' follows '/'
+    from = from.empty() ? key + '\0' : from.substr(0, from.size() - 1) + '0';
   }
   std::ranges::sort(found.prefixes);
   return found;
@@ -87,14 +86,12 @@ std::optional<KindKey> KubernetesRoots::Parse(std::string_view key) const {
   return KindKey{root, kind, name_space.empty() ? kind : name_space};
 }
 
-std::optional<kv::KeySize> SizeOfLiveKey(const kv::ReadView& view, std::string_view key,
-                                         int64_t since) {
-  std::optional<kv::KeySize> found;
-  view.VisitSizes(key, since, [&](const kv::KeySize& size) {
-    if (size.live && size.key == key) found = size;
-    return false;
-  });
-  return found;
+FoundKey FindKey(const kv::ReadView& view, kv::KeyRange range, bool reads_value) {
+  const auto found = view.Range(
+      {.range = std::move(range), .limit = 1, .keys_only = !reads_value, .skip_count = true});
+  kv::KeyValueView pair;
+  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return {};
+  return {std::string(pair.key), pair.mod_revision, std::ssize(pair.value)};
 }
 
 std::optional<bool> IsTerminating(std::string_view value) {

@@ -1,5 +1,5 @@
 // What the member can tell about Kubernetes from keys and values alone, whether Pintle's API or a
-// kube-apiserver has stored them. Pure; any thread; reads no disk.
+// kube-apiserver has stored them. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -35,9 +35,13 @@ struct KubernetesRoots {
   int probes = 0;                       // the keys that Find has looked at
 };
 
-// nullopt: the key does not exist. `writes` counts its versions after the revision `since`.
-std::optional<kv::KeySize> SizeOfLiveKey(const kv::ReadView& view, std::string_view key,
-                                         int64_t since = 0);
+// The first key of the range, with only the size of its value. All is 0 if it is missing or
+// unreadable.
+struct FoundKey {
+  std::string key{};
+  int64_t mod_revision = 0, value_bytes = 0;
+};
+FoundKey FindKey(const kv::ReadView& view, kv::KeyRange range, bool reads_value = false);
 
 // Whether the object is being deleted or evicted. nullopt: the value is encrypted.
 std::optional<bool> IsTerminating(std::string_view value);

@@ -4,12 +4,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/auth/authorize.h"
 #include "kv/errors.h"
 #include "kv/mvcc/alarm_set.h"
-#include "kv/record/record.h"
 #include "server/replica/codec/command_codec.h"
 
 namespace pintle::server::replica {
@@ -21,32 +19,35 @@ constexpr int kBurstPercent = 95, kBurstShare = 4;
 // The updates that belong to a deletion add history too, and the rest of the quota is for Leases.
 // A controller that rewrites an object which is stuck in its deletion gets only so many of them.
 constexpr int kDeletionPercent = 98, kMaxDeletionSteps = 16;
-constexpr int kMaxLikelyDeletionSteps = 6, kMaxLikelyDeletionBytes = 2048;
+constexpr int kMaxLikelySteps = 8, kMaxLikelyGrowthBytes = 2048, kMaxSameSizeBytes = 256 << 10;
 
 // How far the put of a blocked kind may fill the store, in percent. 0: it is no part of a deletion.
 int PercentAllowedFor(const kv::ReadView& view, const kv::PutRequest& put, int64_t blocked_since,
                       std::optional<bool> is_terminating) {
-  const std::optional<kv::KeySize> old = SizeOfLiveKey(view, put.key, blocked_since);
-  if (!old || old->writes >= kMaxDeletionSteps || put.ignore_value) return 0;
+  const kv::KeyRange key{std::string(put.key), ""};
+  if (put.ignore_value || FindKey(view, key).mod_revision == 0) return 0;
+  const int64_t from = std::max(blocked_since, view.compact_revision()) + 1;
+  const int64_t steps = std::ssize(view.Changes({.range = key}, from, kMaxDeletionSteps).revisions);
   if (!is_terminating) is_terminating = IsTerminating(put.value);
-  if (is_terminating == true) return kDeletionPercent;
-  // The index knows only the whole record's size, so the new value gets the old one's other fields.
-  const auto rest = view.Range({.range = {std::string(put.key), ""}, .keys_only = true});
-  if (!rest.ok() || rest->kvs.empty() || old->writes >= kMaxLikelyDeletionSteps) return 0;
-  const size_t bytes = kv::RecordKeyBytes(false) + rest->kvs.front()->size() + 1 +
-                       base::VarintSize(put.value.size()) + put.value.size();
-  const int64_t growth = static_cast<int64_t>(bytes) - old->live_bytes;
+  if (is_terminating == true) return steps < kMaxDeletionSteps ? kDeletionPercent : 0;
+  if (steps >= kMaxLikelySteps) return 0;
   // An orphaned object loses its owner reference. Of one that kube-apiserver has encrypted, only
-  // the size is known, which a deletion changes a little unless padding hides that.
-  const bool may_be_hidden = growth > 0 ? growth <= kMaxLikelyDeletionBytes : old->writes == 0;
+  // the size is known. A deletion changes that little, and a rewriter mostly not at all.
+  const int64_t bytes = std::ssize(put.value);
+  const int64_t growth = bytes - FindKey(view, key, /*reads_value=*/true).value_bytes;
+  const bool may_be_hidden =
+      growth > 0 ? growth <= kMaxLikelyGrowthBytes : steps * bytes <= kMaxSameSizeBytes;
   return growth < 0 || (!is_terminating && may_be_hidden) ? kBurstPercent : 0;
 }
 
 }  // namespace
 
-// The puts of both branches of a transaction count, since either may run.
+// The puts of both branches of a transaction count, since either may run, but each key only once.
 struct SpaceSharing::Write {
-  void Add(const kv::PutRequest& put) { puts.push_back(&put); }
+  void Add(const kv::PutRequest& put) {
+    const kv::PutRequest*& largest = puts[put.key];
+    if (largest == nullptr || largest->value.size() < put.value.size()) largest = &put;
+  }
   void Add(const kv::DeleteRangeRequest&) { deletes = true; }
   void Add(const std::shared_ptr<kv::TxnRequest>& nested) { Add(*nested); }
   void Add(const kv::TxnRequest& txn) {
@@ -59,7 +60,7 @@ struct SpaceSharing::Write {
   std::shared_ptr<const kv::ReadView> view;
   std::shared_ptr<const KubernetesRoots> roots;  // null: the quota is far
   std::optional<bool> is_terminating;
-  std::vector<const kv::PutRequest*> puts{};
+  std::map<std::string_view, const kv::PutRequest*> puts{};
   bool deletes = false;  // its puts release what the deleted object had, such as its quota
 };
 
@@ -118,7 +119,7 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   std::visit([&](const auto& each) { write.Add(each); }, *command);
   Charges charges;
   const base::MutexLock lock(mutex_);
-  for (const kv::PutRequest* put : write.puts) PINTLE_RETURN_IF_ERROR(Charge(write, *put, charges));
+  for (const auto& [key, put] : write.puts) PINTLE_RETURN_IF_ERROR(Charge(write, *put, charges));
   // A write that apply will deny must not take another tenant's budget meanwhile.
   const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
   if (done == nullptr || charges.empty() ||
@@ -136,8 +137,9 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
 }
 
 absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put, Charges& charges) {
-  const auto kept = put.ignore_value ? SizeOfLiveKey(*write.view, put.key) : std::nullopt;
-  const int64_t bytes = kv::RoomFor(put) + (kept ? kept->live_bytes : 0);
+  int64_t bytes = kv::RoomFor(put);
+  if (put.ignore_value)
+    bytes += FindKey(*write.view, {std::string(put.key), ""}, /*reads_value=*/true).value_bytes;
   const Charges& others = in_flight_;
   const auto add = [&](const Charges::key_type& name, int64_t members) {
     return members * (others.contains(name) ? others.at(name) : 0) + (charges[name] += bytes);

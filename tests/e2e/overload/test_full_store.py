@@ -18,6 +18,7 @@ from tests.lib.processes import main, pintle, temporary_directory
 
 QUOTA = 8_000_000
 MAPS = CORE + "/configmaps"
+PODS = CORE + "/pods"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 HELD = {"name": "held", "finalizers": ["t.example/a", "t.example/b"]}
 
@@ -25,7 +26,7 @@ HELD = {"name": "held", "finalizers": ["t.example/a", "t.example/b"]}
 class Cases:
     """Each class has one cluster, so each case leaves the store empty."""
 
-    is_encrypted = False
+    is_encrypted, prefix = False, "/registry"
 
     @classmethod
     def start(cls, kind, *flags):
@@ -39,7 +40,7 @@ class Cases:
         path = Path(cls.directory, "encryption")
         path.write_text(json.dumps({
             "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
-            "resources": [{"resources": ["configmaps", "boxes.t.example"], "providers": [{"aescbc": {"keys": keys}}]}]}))
+            "resources": [{"resources": ["configmaps", "pods", "boxes.t.example"], "providers": [{"aescbc": {"keys": keys}}]}]}))
         return [f"{flag}={path}"] if cls.is_encrypted else []
 
     def write_until_rejected(self, write):
@@ -76,7 +77,7 @@ class Cases:
             self.cluster.metrics(i).total("pintle_store_blocked_kind") for i in range(3)))
 
     def test_a_controller_creates_objects_without_end(self):
-        name = "boxes.t.example in the namespace default" + self.under
+        name = "boxes.t.example in the namespace default" + ("" if self.prefix == "/registry" else " under " + self.prefix)
         self.api.create(CRDS, box_crd("text"))
         self.api.wait_for(BOXES)
         self.api.create(BOXES, {**box("held"), "metadata": HELD})
@@ -109,9 +110,26 @@ class Cases:
         self.delete_held(MAPS)
         self.compact()
 
+    def test_a_running_pod_terminates_while_pods_are_blocked(self):
+        if self.api.status(CORE + "/serviceaccounts/default") == 404:
+            self.api.create(CORE + "/serviceaccounts", {"metadata": {"name": "default"}})
+
+        def create(number):
+            return self.api.request("POST", PODS, {
+                "metadata": {"name": f"pod-{number}", "annotations": {"text": "x" * (100_000 if number else 1)}},
+                "spec": {"containers": [{"name": "a", "image": "a"}], **({} if number else {"nodeName": "node"})}})
+        self.assertIn("pods in the namespace default", self.write_until_rejected(create))
+        self.assertIn("deletionTimestamp", self.api.delete(PODS + "/pod-0")["metadata"])
+        self.api.patch(PODS + "/pod-0/status", {"status": {"message": "stopping"}})
+        self.api.delete(PODS + "/pod-0?gracePeriodSeconds=0")
+        self.assertEqual(self.api.status(PODS + "/pod-0"), 404)
+        self.api.delete(PODS + "/pod-1")
+        self.cluster.etcdctl("del", "--prefix", self.prefix + "/pods/")
+        self.compact()
+
 
 class OwnApi(Cases, unittest.TestCase):
-    rejection, under = 507, ""
+    rejection = 507
 
     @classmethod
     def setUpClass(cls):
@@ -143,14 +161,14 @@ class OwnApiEncrypted(OwnApi):
 
 
 class KubeApiserver(Cases, unittest.TestCase):
-    rejection, under, flags = 500, "", ()
+    rejection = 500
 
     @classmethod
     def setUpClass(cls):
         cls.directory = temporary_directory(cls.addClassCleanup)
         cls.start(EtcdCluster)
         server = kube_apiserver.KubeApiserver(kube_apiserver.find_program(), cls.directory, [
-            f"--token-auth-file={kube_apiserver.write_token_file(cls.directory)}", *cls.flags,
+            f"--token-auth-file={kube_apiserver.write_token_file(cls.directory)}", "--etcd-prefix=" + cls.prefix,
             *cls.encryption_flags("--encryption-provider-config")], ",".join(cls.cluster.client_urls()))
         server.start(cls.enterClassContext(contextlib.ExitStack()))
         server.wait_ready()
@@ -158,7 +176,7 @@ class KubeApiserver(Cases, unittest.TestCase):
 
 
 class KubeApiserverEncrypted(KubeApiserver):
-    is_encrypted, under, flags = True, " under /tenant", ("--etcd-prefix=/tenant",)
+    is_encrypted, prefix = True, "/tenant"
 
 
 class Budgets(unittest.TestCase):

@@ -55,6 +55,25 @@ TEST_F(KindBlockTest, BlocksAllNamespacesIfNoneStandsOut) {
   EXPECT_FALSE(Create("/registry/events/new/", 1).ok());
 }
 
+TEST_F(KindBlockTest, BlocksAllNamespacesOfAWriterThatMovesOn) {
+  for (int i = 0; i < 30; ++i)
+    CreateUntilRejected("/registry/events/n" + std::to_string(i) + "/").IgnoreError();
+  EXPECT_THAT(report().blocked, testing::AllOf(testing::SizeIs(4), testing::Contains("events")));
+  EXPECT_LE(percent_used(), 91);
+}
+
+TEST_F(KindBlockTest, FindsTheSameWriterInItsSecondEpisode) {
+  FillTo(55, "/registry/pods/shop/");
+  CreateUntilRejected(kReports).IgnoreError();
+  DeleteAll(kReports);
+  CompactAll();
+  FillTo(75, "/registry/secrets/shop/");
+  FillTo(82, kReports);
+  EXPECT_EQ(report().fastest_growing, kReportsName);
+  CreateUntilRejected(kReports).IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+}
+
 TEST_F(KindBlockTest, BlocksWhatGrewLastAndNotWhatIsLargest) {
   FillTo(80, "/registry/secrets/shop/");
   CreateUntilRejected(kReports).IgnoreError();
@@ -130,9 +149,12 @@ TEST_F(KindBlockTest, PassesSmallChangesOfEncryptedObjects) {
   ASSERT_TRUE(Put(key, sealed).ok());
   CreateUntilRejected(kReports).IgnoreError();
   EXPECT_FALSE(Put(key, sealed + std::string(3000, 'x')).ok());
-  EXPECT_TRUE(Put(key, sealed).ok());
-  EXPECT_FALSE(Put(key, sealed).ok());
-  EXPECT_TRUE(Put(key, sealed + "deleted").ok());
+  EXPECT_TRUE(Put(key, sealed + "grace 30").ok());
+  int steps = 1;
+  while (Put(key, sealed + "grace 00").ok()) ++steps;
+  EXPECT_EQ(steps, 8);
+  CompactAll();
+  EXPECT_TRUE(Put(key, sealed + "grace 00").ok());
 }
 
 TEST_F(KindBlockTest, BoundsTheWritesInFlightOnAllMembers) {
@@ -224,7 +246,12 @@ TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   nested.set_value(std::string(2000, 'v'));
   EXPECT_EQ(Await(Send(RequestKind::kTxn, txn, 0)), kv::ErrNoSpace());
 
-  ASSERT_TRUE(Put("b/large", 6000).ok());
+  etcdserverpb::TxnRequest either;
+  for (etcdserverpb::RequestOp* op : {either.add_success(), either.add_failure()}) {
+    op->mutable_request_put()->set_key("b/large");
+    op->mutable_request_put()->set_value(std::string(6000, 'v'));
+  }
+  ASSERT_TRUE(Await(Send(RequestKind::kTxn, either, 0)).ok());
   etcdserverpb::PutRequest copy;
   copy.set_key("b/large");
   copy.set_ignore_value(true);
