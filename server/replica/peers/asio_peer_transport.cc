@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -84,6 +86,14 @@ absl::Status ListenOnFile(SocketAcceptor& acceptor, const PeerAddress& address) 
   return error ? ListenError(address, "listen", error) : absl::OkStatus();
 }
 
+// The connections that wait to be accepted; 0 for a Unix socket.
+size_t QueueLengthOf(SocketAcceptor& acceptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (getsockopt(acceptor.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return 0;
+  return info.tcpi_unacked;  // what Linux reports there for a listener
+}
+
 // Linux closes a killed process's sockets from the highest descriptor down. The peers must learn of
 // it before thousands of clients, whose reconnections take the cores that the rest needs.
 // `socket` has no pending operation. After a failure it stays where it is.
@@ -118,6 +128,19 @@ void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t m
   base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
                  message.to.value(), out.size() - at);
   out.resize(at);
+}
+
+// Those with the most frequent key, in their order. Of equally frequent keys, the first counts.
+template <typename Key>
+std::vector<PeerSession*> LargestGroupOf(std::vector<PeerSession*> sessions,
+                                         Key (PeerSession::*key_of)() const) {
+  std::map<Key, size_t> counts;
+  for (const PeerSession* session : sessions) ++counts[(session->*key_of)()];
+  const PeerSession* const first = *std::ranges::max_element(
+      sessions, {}, [&](const PeerSession* session) { return counts.at((session->*key_of)()); });
+  const Key key = (first->*key_of)();
+  std::erase_if(sessions, [&](const PeerSession* session) { return (session->*key_of)() != key; });
+  return sessions;
 }
 
 ProcessId NewProcessId() {
@@ -192,7 +215,7 @@ void AsioPeerTransport::CloseEverything() {
   for (const auto& [peer, link] : probes_) link->Stop();
   for (const auto& [peer, link] : dialed_back_) link->Stop();
   for (const auto& [peer, link] : checks_) link->Stop();
-  while (!sessions_.empty()) (*sessions_.begin())->Close();
+  while (!sessions_.empty()) sessions_.back()->Close();
 }
 
 void AsioPeerTransport::Accept(Acceptor& acceptor) {
@@ -203,7 +226,7 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
           // Not at the start: the larger table takes milliseconds, which a lone member can save.
           MoveAboveClients(acceptor.acceptor);
           MoveAboveClients(socket);
-          Welcome(std::move(socket), acceptor.address.tls);
+          Welcome(std::move(socket), acceptor);
           return Accept(acceptor);
         }
         base::LogWarning("peers: accept: {}", error.message());
@@ -214,15 +237,38 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
       });
 }
 
-void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
-  if (sessions_.size() >= kMostSessions) {
-    if (complaints_.IsNews("too many")) {
-      base::LogWarning("peers: rejected a connection: the limit of {} is reached", kMostSessions);
-    }
-    return;  // closes it
+// The oldest connection of the host that has the most, in the stage of TLS that has the most. A
+// flood then reaches a member's connection only from the same host, and only while it is in the
+// same stage.
+PeerSession* AsioPeerTransport::ChooseStranger() const {
+  std::vector<PeerSession*> strangers;
+  for (const auto& session : sessions_) {
+    if (session->peer() == raft::kNoMember) strangers.push_back(session.get());
   }
+  if (strangers.empty()) return nullptr;
+  return LargestGroupOf(LargestGroupOf(strangers, &PeerSession::tls_stage), &PeerSession::source)
+      .front();
+}
+
+bool AsioPeerTransport::MakeRoomFor(const PeerSession& session, Acceptor& acceptor) {
+  if (sessions_.size() < kMostSessions) return true;
+  PeerSession* const stranger = ChooseStranger();
+  if (complaints_.IsNews("too many")) {
+    base::LogWarning("peers: closed a connection from {}: the limit of {} is reached",
+                     (stranger == nullptr ? session : *stranger).source(), kMostSessions);
+  }
+  if (stranger == nullptr) return false;
+  // With a TLS handshake for each connection of a flood, a member's would time out in the queue.
+  if (stranger->tls_stage() != PeerStream::TlsStage::kNoHello &&
+      stranger->source() == session.source() && QueueLengthOf(acceptor.acceptor) > kMostSessions)
+    return false;
+  stranger->Close();
+  return true;
+}
+
+void AsioPeerTransport::Welcome(PeerStream::Socket socket, Acceptor& acceptor) {
   const auto session = std::make_shared<PeerSession>(
-      std::move(socket), tls, options_,
+      std::move(socket), acceptor.address.tls, options_,
       HelloOk{.member = options_.self, .data_dir = self_.data_dir, .process = process_},
       PeerSession::Callbacks{
           .review_standing = [this](const Hello& hello) { return ReviewStanding(hello); },
@@ -242,13 +288,14 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
           .on_closed =
               [this](PeerSession& closed) {
                 const raft::MemberId peer = closed.peer();
-                sessions_.erase(closed.shared_from_this());
+                std::erase(sessions_, closed.shared_from_this());
                 if (contacts_.contains(peer) && SessionOf(peer) == nullptr)
                   contacts_.at(peer).counters->feature_level = 0;
               },
           .is_news = [this](const std::string& sentence) { return complaints_.IsNews(sentence); },
       });
-  sessions_.insert(session);
+  if (!MakeRoomFor(*session, acceptor)) return;  // closes it
+  sessions_.push_back(session);
   session->Start();
 }
 

@@ -6,7 +6,8 @@
 // to as long as its connection lasts, unless it has been removed.
 //
 // Besides what peer_transport.h says: at most 64 accepted connections and 4096 open questions at a
-// time. Stop fails the open questions first.
+// time. Stop fails the open questions first. At the limit, a new connection replaces one that has
+// not greeted, so that strangers keep no member out.
 #pragma once
 
 #include <asio/basic_socket_acceptor.hpp>
@@ -19,7 +20,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -79,7 +79,9 @@ class AsioPeerTransport final : public PeerTransport {
 
   absl::Status Listen(const PeerAddress& address);
   void Accept(Acceptor& acceptor);
-  void Welcome(PeerStream::Socket socket, bool tls);
+  void Welcome(PeerStream::Socket socket, Acceptor& acceptor);
+  bool MakeRoomFor(const PeerSession& session, Acceptor& acceptor);
+  PeerSession* ChooseStranger() const;  // null: all have greeted
   void OnGreeted(PeerSession& session, const Hello& hello);
   bool OnFrame(PeerSession& session, const Frame& frame);
   bool OnMessage(PeerSession& session, const Frame& frame);
@@ -135,7 +137,7 @@ class AsioPeerTransport final : public PeerTransport {
   std::map<raft::MemberId, std::shared_ptr<PeerLink>> checks_;       // for processes_
   std::map<raft::MemberId, std::shared_ptr<PeerLink>> probes_;       // of PeerSet::dropped
   std::map<raft::MemberId, std::shared_ptr<PeerLink>> dialed_back_;  // each dials once
-  std::set<std::shared_ptr<PeerSession>> sessions_;
+  std::vector<std::shared_ptr<PeerSession>> sessions_;               // oldest first
   Complaints complaints_;
   std::map<uint64_t, OpenQuestion> questions_;
   uint64_t last_question_ = 0;

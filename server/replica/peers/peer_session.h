@@ -51,6 +51,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   uint32_t version() const { return response_.version; }  // of the protocol, once greeted
   ProcessId process() const { return process_; }
   std::string source() const;  // the remote address, without its port
+  PeerStream::TlsStage tls_stage() const { return stream_.tls_stage(); }
 
  private:
   void Secure();

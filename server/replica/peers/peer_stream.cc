@@ -99,6 +99,11 @@ void PeerStream::Handshake(bool dialed, OnEnd done) {
   ContinueHandshake(std::move(done));
 }
 
+PeerStream::TlsStage PeerStream::tls_stage() const {
+  if (!secure() || SSL_get_state(tls_->ssl()) == TLS_ST_BEFORE) return TlsStage::kNoHello;
+  return SSL_is_init_finished(tls_->ssl()) == 1 ? TlsStage::kEstablished : TlsStage::kHandshaking;
+}
+
 // A failure's alert is sent too: it tells the peer why.
 void PeerStream::ContinueHandshake(OnEnd done) {
   const bool is_complete = tls_->Try([this] { return SSL_do_handshake(tls_->ssl()); });

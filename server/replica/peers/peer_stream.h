@@ -12,6 +12,7 @@
 #include <asio/generic/stream_protocol.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,6 +47,9 @@ class PeerStream {
   bool Secure(std::unique_ptr<net::TlsConnection> connection);
   // After Secure.
   void Handshake(bool dialed, OnEnd done);
+  // How far the handshake has come. Without TLS, it never begins.
+  enum class TlsStage : uint8_t { kNoHello, kHandshaking, kEstablished };
+  TlsStage tls_stage() const;
   // Why a handshake failed, or anything after it.
   std::string Explain(const asio::error_code& error) const;
   // Of the certificate: net::TlsConnection::hosts_to_look_up.

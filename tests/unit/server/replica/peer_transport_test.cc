@@ -14,6 +14,7 @@
 #include <asio/write.hpp>
 #include <atomic>
 #include <condition_variable>
+#include <deque>
 #include <fstream>
 #include <functional>
 #include <future>
@@ -368,6 +369,24 @@ class Stranger {
 
 const Hello kGoodHello{
     .cluster_id = kCluster, .from = raft::MemberId(2), .to = raft::MemberId(1), .self = {}};
+
+TEST_F(PeerTransportTest, SilentConnectionsKeepNoMemberOut) {
+  PeerOptions options = OptionsOf(1);
+  options.dial_timeout = absl::Hours(1);  // or they would be closed for their silence
+  const auto one = Make(std::move(options));
+  const auto three = Make(OptionsOf(3), {.peers = {PeerOf(1), PeerOf(3)}});
+  ASSERT_TRUE(Connect(*three, *one));
+  const int losses = three->losses();
+  std::deque<Stranger> silent;
+  for (int i = 0; i < 100; ++i) silent.emplace_back(ports_[0]);
+  Stranger member(ports_[0]);
+  for (int i = 0; i < 30; ++i) silent.emplace_back(ports_[0]);
+  member.Greet(kGoodHello);
+  ASSERT_TRUE(member.IsAccepted());
+  EXPECT_EQ(silent.front().ReadToEnd(), "");
+  ASSERT_TRUE(Connect(*three, *one));
+  EXPECT_EQ(three->losses(), losses);
+}
 
 TEST_F(PeerTransportTest, GreetingsAreChecked) {
   const auto one = Make(1);
