@@ -54,6 +54,11 @@ std::shared_ptr<net::CpuMeter> Ticket::MakeMeter(bool is_on_worker) const {
   return both;
 }
 
+bool Ticket::is_short_of_memory() const {
+  constexpr size_t kLargeChunkBytes = size_t{1} << 20;
+  return !account()->work.Fits(kLargeChunkBytes) || !account()->responses.Fits(kLargeChunkBytes);
+}
+
 Result<Done> Ticket::Hold(size_t bytes) {
   const net::Account& own = *account();
   if (own.has_too_many_connections()) return Reject("connections");

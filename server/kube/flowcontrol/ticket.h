@@ -56,6 +56,8 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
 
   const std::shared_ptr<const FlowSchema>& schema() const { return schema_; }
   const std::shared_ptr<net::Account>& account() const { return share_->account; }
+  // A streamed response may always add one chunk, so chunks must be small while this holds.
+  bool is_short_of_memory() const;
   // Null: the user never queues last.
   const std::shared_ptr<CpuHistory>& cpu() const { return share_->cpu; }
   // `client` is charged for the CPU time of every user, also of one without a history.

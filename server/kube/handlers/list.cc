@@ -27,6 +27,8 @@ constexpr int64_t kFirstSlice = 50;
 constexpr int64_t kMostInSlice = 500;
 constexpr size_t kSliceBytes = size_t{128} << 10;
 constexpr size_t kMostUnsent = size_t{256} << 10;
+// An object above this is too large for the one chunk that a stream may always add.
+constexpr size_t kLargeObjectBytes = size_t{128} << 10;
 // Where the end has to be known first so much is kept, by a few lists more; what is larger is
 // measured, and made again.
 constexpr size_t kMostKept = size_t{1} << 20;
@@ -102,6 +104,10 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   void TakePage(SelectedPage page) {
+    size_t largest = 0;
+    for (const PageEntry& entry : page.entries) largest = std::max(largest, entry.bytes());
+    if (largest > kLargeObjectBytes && !exchange().HasRoom(largest))
+      return AwaitRoom(call_, largest, [self = shared_from_this()] { self->Step(); });
     page_ = std::move(page);
     size_t bytes = 0;  // that may be parsed
     for (const PageEntry& entry : page_.entries) {
@@ -116,7 +122,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     is_on_worker_ = true;
     AwaitWorker(
         call_, nullptr, [this] { RenderPage(); },
-        [self = shared_from_this()] {
+        [self = shared_from_this(), room = exchange().Reserve(bytes)]() mutable {
+          room.reset();
           self->is_on_worker_ = false;
           if (!*self->gone_) self->AfterPage();
         });

@@ -17,6 +17,12 @@ namespace {
 constexpr int64_t kAlwaysScanned = 32;
 constexpr int64_t kScannedWhileLoading = 2000;
 
+// A client that does not read leaves its page in memory.
+size_t PageBytesOf(const Call& call) {
+  constexpr size_t kSmallPageBytes = size_t{16} << 10;
+  return call.ticket->is_short_of_memory() ? kSmallPageBytes : kMaxPageBytes;
+}
+
 }  // namespace
 
 PageReader::PageReader(CallPtr call, const Selection& selection)
@@ -45,9 +51,10 @@ void PageReader::ReadOnce(Request request, Finished done) {
       index->Find(matcher_.requirements(), request.range, request.revision,
                   static_cast<size_t>(std::min(request.max_read, request.wanted)));
   if (lookup.candidates) {
-    return ConvertAndNarrow(ReadCandidates(call_->face.store.view(), request.revision,
-                                           *std::move(lookup.candidates), request.find_cached),
-                            request.wanted, std::move(done));
+    return ConvertAndNarrow(
+        ReadCandidates(call_->face.store.view(), request.revision, *std::move(lookup.candidates),
+                       request.find_cached, PageBytesOf(*call_)),
+        request.wanted, std::move(done));
   }
   if (!lookup.worth_waiting || ObjectsIn(request.range) <= kScannedWhileLoading)
     return Scan(request, std::move(done));
@@ -67,6 +74,7 @@ void PageReader::Scan(const Request& request, Finished done) {
   const int64_t limit =
       matcher_.matches_all() ? std::min(request.max_read, request.wanted) : request.max_read;
   const bool needs_all_values = request.find_cached == nullptr && matcher_.matches_all();
+  const size_t max_bytes = PageBytesOf(*call_);
   // Each time the newest view: an old one would be kept for as long as a client does not read.
   const StoreView view = call_->face.store.view();
   absl::StatusOr<kv::RangeResult> scanned = view.Range({.range = request.range,
@@ -74,12 +82,12 @@ void PageReader::Scan(const Request& request, Finished done) {
                                                         .revision = request.revision,
                                                         .keys_only = !needs_all_values,
                                                         .skip_count = true,
-                                                        .max_bytes = kMaxPageBytes});
+                                                        .max_bytes = max_bytes});
   if (!scanned.ok()) return done(FromMember(scanned.status(), false));
-  ConvertAndNarrow(needs_all_values
-                       ? PageOfValues(*std::move(scanned))
-                       : ReadCandidates(view, request.revision,
-                                        CandidatesOfKeys(matcher_, *scanned), request.find_cached),
+  ConvertAndNarrow(needs_all_values ? PageOfValues(*std::move(scanned))
+                                    : ReadCandidates(view, request.revision,
+                                                     CandidatesOfKeys(matcher_, *scanned),
+                                                     request.find_cached, max_bytes),
                    request.wanted, std::move(done));
 }
 

@@ -48,17 +48,17 @@ Candidates CandidatesOfKeys(const Matcher& matcher, const kv::RangeResult& keys)
 }
 
 Result<SelectedPage> ReadCandidates(const StoreView& view, int64_t revision, Candidates candidates,
-                                    const FindCached& find_cached) {
+                                    const FindCached& find_cached, size_t max_bytes) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
   std::vector<CachedItem> cached(candidates.sorted.size());
   std::vector<std::string_view> keys;
   size_t count = 0;
-  for (size_t bytes = 0; count < cached.size() && bytes < kMaxPageBytes; ++count) {
+  for (size_t bytes = 0; count < cached.size() && bytes < max_bytes; ++count) {
     cached[count] = CachedForm(candidates.sorted[count], revision, find_cached);
     if (cached[count].size == 0) keys.emplace_back(candidates.sorted[count].key);
     bytes += cached[count].bytes->size();
   }
-  auto stored = view.At(revision).Find(keys, kMaxPageBytes);
+  auto stored = view.At(revision).Find(keys, max_bytes);
   if (!stored.ok()) return FromMember(stored.status(), false);
   SelectedPage page{{}, std::move(candidates.next_key)};
   page.entries.reserve(count);

@@ -42,9 +42,10 @@ struct SelectedPage {
 // The keys of a scan, without those whose cached selector values do not match.
 Candidates CandidatesOfKeys(const Matcher& matcher, const kv::RangeResult& keys);
 
-// Reads about kMaxPageBytes of them. An object that `find_cached` returns is not read.
+// Reads about `max_bytes` of them. An object that `find_cached` returns is not read.
 Result<SelectedPage> ReadCandidates(const StoreView& view, int64_t revision, Candidates candidates,
-                                    const FindCached& find_cached);
+                                    const FindCached& find_cached,
+                                    size_t max_bytes = kMaxPageBytes);
 SelectedPage PageOfValues(kv::RangeResult scanned);
 
 // Keeps the first `wanted` matches. Fails at an object before those that cannot be read.

@@ -43,7 +43,7 @@ void CompressingExchange::Respond(int status, net::Headers headers, std::string 
 
 void CompressingExchange::Start(int status, net::Headers headers) {
   if (std::exchange(has_responded_, true)) return;
-  if (ticket_ == nullptr || headers.Has("content-length"))
+  if (ticket_ == nullptr || headers.Has("content-length") || ticket_->is_short_of_memory())
     return inner().Start(status, std::move(headers));
   stream_.reset(new Stream{status, std::move(headers), net::Charge(ticket_->account())});
 }
@@ -87,8 +87,11 @@ size_t CompressingExchange::unsent_bytes() const {
 // No drain would follow while the head waits.
 bool CompressingExchange::WantsMore(size_t most_unsent_bytes) {
   if (stream_ == nullptr) return inner().WantsMore(most_unsent_bytes);
-  return !stream_->is_compressed ||
-         (stream_->charge.amount() < most_unsent_bytes && inner().WantsMore(most_unsent_bytes));
+  if (!stream_->is_compressed) return true;
+  // The connection cannot refuse what is on its way through the worker.
+  const bool is_busy = stream_->is_on_worker && ticket_->is_short_of_memory();
+  return !is_busy && stream_->charge.amount() < most_unsent_bytes &&
+         inner().WantsMore(most_unsent_bytes);
 }
 
 void CompressingExchange::OnDrain(absl::AnyInvocable<void()> callback) {

@@ -2,7 +2,8 @@
 //
 // It lies beneath the audit log and the metrics, and tells the latter its size. Workers compress,
 // one piece of a response at a time; the user pays with CPU time and memory. Watches and what is
-// relayed pass unchanged. Thread: the exchange's.
+// relayed pass unchanged, and so does a list that starts while memory is short: a plain one shares
+// its bytes with the caches. Thread: the exchange's.
 #pragma once
 
 #include <cstddef>
