@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/monotonic_clock.h"
 #include "kv/mvcc/alarm_set.h"
 #include "server/etcd/cluster/downgrade.h"
 #include "server/etcd/cluster/health_checks.h"
@@ -94,9 +95,28 @@ void HttpEndpoints::Vars(const net::HttpRequest& request, const ExchangePtr& exc
 }
 
 // By every method, as with etcd.
-void HttpEndpoints::Metrics(const ExchangePtr& exchange) const {
-  exchange->Respond(200, PlainHeaders("text/plain; version=0.0.4; charset=utf-8"),
-                    service_->options.metrics_text());
+void HttpEndpoints::Metrics(const ExchangePtr& exchange) {
+  net::Headers headers = PlainHeaders("text/plain; version=0.0.4; charset=utf-8");
+  if (exchange->HasRoom(net::Room::kSmallAnswerBytes + 1))
+    return exchange->Respond(200, std::move(headers), service_->options.metrics_text());
+  // Monitoring must not wait for memory, and anybody can ask and then not read. So all share a
+  // copy.
+  const base::SharedBytes text = RecentMetrics();
+  net::ByteQueue body;
+  body.Append("", text, *text);
+  exchange->Start(200, std::move(headers));
+  exchange->WritePieces(std::move(body));
+  exchange->Finish();
+}
+
+base::SharedBytes HttpEndpoints::RecentMetrics() {
+  constexpr absl::Duration kMaxAge = absl::Seconds(1);
+  const base::MutexLock lock(mutex_);
+  if (base::MonotonicNow() - recent_metrics_time_ > kMaxAge) {
+    recent_metrics_ = base::SharedBytes(service_->options.metrics_text());
+    recent_metrics_time_ = base::MonotonicNow();
+  }
+  return recent_metrics_;
 }
 
 }  // namespace pintle::server::etcd

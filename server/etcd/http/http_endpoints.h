@@ -9,6 +9,9 @@
 #include <memory>
 #include <string>
 
+#include "absl/time/time.h"
+#include "base/mutex.h"
+#include "base/shared_bytes.h"
 #include "net/http/http.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/service.h"
@@ -30,10 +33,14 @@ class HttpEndpoints final : public net::HttpHandler {
   void Health(const net::HttpRequest& request, ExchangePtr exchange) const;
   void Version(const net::HttpRequest& request, const ExchangePtr& exchange) const;
   void Vars(const net::HttpRequest& request, const ExchangePtr& exchange) const;
-  void Metrics(const ExchangePtr& exchange) const;
+  void Metrics(const ExchangePtr& exchange);
+  base::SharedBytes RecentMetrics();
 
   const ServicePtr service_;
   const Gateway* gateway_ = nullptr;
+  base::Mutex mutex_;
+  base::SharedBytes recent_metrics_ ABSL_GUARDED_BY(mutex_);
+  absl::Time recent_metrics_time_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
 };
 
 }  // namespace pintle::server::etcd

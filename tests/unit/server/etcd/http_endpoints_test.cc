@@ -179,6 +179,23 @@ TEST_F(HttpEndpointsTest, VersionMetricsAndTheRest) {
   EXPECT_EQ(Ask("/debug/vars", "POST").substr(0, 3), "405");
 }
 
+TEST(HttpEndpointsWithoutRoomTest, ClientsShareOneCopyOfTheMetrics) {
+  constexpr int kClients = 100;
+  int copies = 0;
+  Harness harness({.metrics_text = [&copies] {
+    ++copies;
+    return std::string("a 1\n");
+  }});
+  for (int i = 0; i < kClients; ++i) {
+    const auto exchange = std::make_shared<FakeExchange>(harness.executor);
+    exchange->room.bytes = 0;
+    harness.face.http().Handle({.method = "GET", .path = "/metrics"}, exchange);
+    ASSERT_TRUE(exchange->closed());
+    ASSERT_EQ(exchange->body(), "a 1\n");
+  }
+  EXPECT_LT(copies, kClients);
+}
+
 TEST(HttpEndpointsWithoutMetricsTest, MetricsAreAbsent) {
   Harness harness;
   auto exchange = std::make_shared<FakeExchange>(harness.executor);
