@@ -30,6 +30,8 @@ pintle_library(pintle_net
     io/backlog.cc
     io/budget.cc
     io/byte_queue.cc
+    io/connection_bound.cc
+    io/connection_groups.cc
     io/cpu_meter.cc
     io/dial.cc
     io/event_loop.cc
@@ -37,7 +39,6 @@ pintle_library(pintle_net
     io/listen.cc
     io/lookup.cc
     io/poller.cc
-    io/unidentified.cc
     io/upload_queue.cc
     io/uploads.cc
     io_threads.cc
@@ -60,4 +61,4 @@ pintle_library(pintle_net
   DEPS pintle_base absl::status absl::statusor absl::any_invocable absl::time
   PRIVATE_DEPS pintle_asio PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers
-    absl::flat_hash_set absl::function_ref)
+    absl::flat_hash_set absl::node_hash_map absl::function_ref)

@@ -26,7 +26,6 @@
 #include "net/io/concat.h"
 #include "net/io/dial.h"
 #include "net/io/listen.h"
-#include "net/io/unidentified.h"
 #include "net/io_threads.h"
 #include "net/server_session.h"
 #include "net/tls/tls_session.h"
@@ -37,35 +36,6 @@ namespace {
 using Acceptor = asio::basic_socket_acceptor<asio::generic::stream_protocol>;
 
 // Connections of one server on one loop; touched on that loop's thread only.
-// The silent ones are closed first.
-struct Strangers {
-  UnidentifiedConnections silent, anonymous;
-};
-
-// One connection's place among them.
-class StrangersPlace {
- public:
-  StrangersPlace(std::shared_ptr<Strangers> all, SessionHost& connection)
-      : all_(std::move(all)), connection_(connection), silent_(all_->silent.Add(connection)) {}
-
-  void Leave() {
-    has_left_ = true;
-    all_->silent.Remove(silent_);
-    all_->anonymous.Remove(anonymous_);
-  }
-  void Note(ServerSession::Shown shown) {
-    if (has_left_ || shown == ServerSession::Shown::kIdentity) return Leave();
-    all_->silent.Remove(silent_);
-    anonymous_ = all_->anonymous.Add(connection_);
-  }
-
- private:
-  const std::shared_ptr<Strangers> all_;
-  SessionHost& connection_;
-  UnidentifiedConnections::Key silent_, anonymous_;
-  bool has_left_ = false;
-};
-
 struct LoopConnections {
   explicit LoopConnections(EventLoop& event_loop) : loop(event_loop) {}
 
@@ -78,7 +48,6 @@ struct LoopConnections {
   EventLoop& loop;
   std::shared_ptr<HandshakeQueue> handshakes;  // its own, so that a busy loop delays no other
   absl::flat_hash_map<std::shared_ptr<Connection>, bool> open;  // true: it is shutting down
-  const std::shared_ptr<Strangers> strangers = std::make_shared<Strangers>();
   bool stopping = false;  // new connections are shut down gracefully
   bool closed = false;    // new connections are dropped
 };
@@ -110,6 +79,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
           path(std::move(file)) {}
     EventLoop& loop;
     Acceptor acceptor;
+    const int descriptor = acceptor.native_handle();  // for other threads
     const Security security;
     const std::string path;  // of a Unix socket, else empty
     std::unique_ptr<Executor::Timer> retry;
@@ -137,14 +107,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void Adopt(LoopConnections& target, Connection::Socket socket, const Listener& listener);
   std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security,
                                        HandshakeQueue* handshakes,
-                                       ServerSession::OnShown on_shown) const;
-  void ShedUnidentified(LoopConnections& target) const;
+                                       const std::shared_ptr<ConnectionSlot>& slot) const;
   // `path`: of a Unix socket, else empty.
   absl::Status Add(Acceptor acceptor, const std::string& path, Security security);
-  void Closed() {
-    --open_count;
-    bound->Give();
-  }
   void CloseListeners();
   std::vector<PlacedConnection> FindStaying();  // those that are not shutting down
   // False: it has given up.
@@ -219,50 +184,48 @@ void Server::Impl::Admit(const std::shared_ptr<Listener>& listener, LoopConnecti
   }
 }
 
-std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Security& security,
-                                                   HandshakeQueue* handshakes,
-                                                   ServerSession::OnShown on_shown) const {
-  auto make = [context = context, on_shown = std::move(on_shown)](SessionHost& inside) {
-    return std::make_unique<ServerSession>(inside, *context, on_shown);
+std::unique_ptr<Session> Server::Impl::MakeSession(
+    SessionHost& host, const Security& security, HandshakeQueue* handshakes,
+    const std::shared_ptr<ConnectionSlot>& slot) const {
+  auto make = [context = context, slot](SessionHost& inside) {
+    return std::make_unique<ServerSession>(inside, *context, slot);
   };
   if (security.tls == nullptr) return make(host);
-  return std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make),
-                                      handshakes);
-}
-
-// A few always stay, so that a client has time for its handshake while others use up the rest.
-void Server::Impl::ShedUnidentified(LoopConnections& target) const {
-  const size_t kept =
-      std::max<size_t>(16, static_cast<size_t>(bound->most()) / 16 / connections.size());
-  auto& [silent, anonymous] = *target.strangers;
-  if (bound->is_scarce() && silent.size() + anonymous.size() > kept)
-    (silent.size() > kept / 2 ? silent : anonymous).CloseOne();
+  auto session =
+      std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make), handshakes);
+  session->OnHandshakeBegun([slot] { slot->SetStage(ConnectionSlot::Stage::kBuffering); });
+  return session;
 }
 
 void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
                          const Listener& listener) {
   if (target.closed) {
-    Closed();
+    bound->Give();
+    --open_count;
     return;
   }
   auto connection = std::make_shared<Connection>(target.loop, std::move(socket), bytes);
   target.open.emplace(connection, false);
-  const auto place = std::make_shared<StrangersPlace>(target.strangers, *connection);
+  // With the listener, so that a flood of one port costs the same host nothing on another.
+  const std::string_view address = connection->peer()->address;
+  const auto slot = std::make_shared<ConnectionSlot>(
+      bound, Concat(address.substr(0, address.rfind(':')), " ", listener.descriptor), target.loop,
+      [weak = std::weak_ptr(connection)] {
+        if (const auto victim = weak.lock()) victim->CloseNow();
+      });
   // The connection holds what its session borrows, but not the server: that holds it.
   connection->Start(
       [&](SessionHost& host) {
-        return MakeSession(host, listener.security, target.handshakes.get(),
-                           [place](auto shown) { place->Note(shown); });
+        return MakeSession(host, listener.security, target.handshakes.get(), slot);
       },
-      [weak = weak_from_this(), context = context, &target, raw = connection.get(), place] {
-        place->Leave();
+      [weak = weak_from_this(), context = context, &target, raw = connection.get(), slot] {
+        slot->Release();
         const std::shared_ptr<Impl> self = weak.lock();
         if (self == nullptr) return;
         target.open.erase(raw->shared_from_this());
-        self->Closed();
+        --self->open_count;
       });
   if (target.stopping) target.ShutDown(connection);
-  ShedUnidentified(target);
 }
 
 void Server::Impl::OnEveryLoop(const std::function<void(LoopConnections&)>& work) {

@@ -25,8 +25,22 @@ void ServerWideOptions::Handle(HttpRequest request, std::shared_ptr<HttpExchange
   inner_.Handle(std::move(request), std::move(exchange));
 }
 
+ServerSession::ServerSession(SessionHost& host, const ServerContext& context,
+                             const std::shared_ptr<ConnectionSlot>& slot)
+    : host_(host),
+      context_(context),
+      backlog_(context.options.account, host, &context.options.find_account, slot) {
+  if (slot == nullptr) return;
+  const std::string& certified = host.peer()->common_name;
+  if (!context.options.find_account && !certified.empty()) slot->Identify(certified);
+  slot->SetStage(ConnectionSlot::Stage::kSilent);
+}
+
 void ServerSession::Receive(std::string_view bytes) {
-  if (inner_ != nullptr) return inner_->Receive(bytes);
+  if (inner_ != nullptr) {
+    inner_->Receive(bytes);
+    return backlog_.ReportStage();
+  }
   if (over_) return;
   first_bytes_.append(bytes);
   const size_t compared = std::min(first_bytes_.size(), kHttp2Preface.size());
@@ -37,21 +51,11 @@ void ServerSession::Receive(std::string_view bytes) {
     return;
   }
   timer_.reset();
-  if (on_shown_) on_shown_(Shown::kFirstBytes);
-  if (context_.options.find_account) {
-    backlog_.OnAssigned([this] { NoteIdentified(); });
-  } else if (!host_.peer()->common_name.empty() || first_bytes_.starts_with("POST /v3") ||
-             first_bytes_.starts_with("GET /v3")) {  // through the JSON gateway
-    NoteIdentified();
-  }
   inner_ = MakeSession(matches);
   inner_->Receive(first_bytes_);
   std::string().swap(first_bytes_);
+  backlog_.ReportStage();
   if (shutdown_) inner_->Shutdown();
-}
-
-void ServerSession::NoteIdentified() {
-  if (on_shown_) std::exchange(on_shown_, nullptr)(Shown::kIdentity);
 }
 
 void ServerSession::CloseAfter(absl::Duration delay) {
@@ -87,8 +91,6 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
 
 std::shared_ptr<Http2StreamUser> ServerSession::OnRequest(Http2Stream& stream, SessionHost& host,
                                                           bool over_limit) {
-  if (on_shown_ && !context_.options.find_account && stream.request().method == "POST")
-    NoteIdentified();
   if (HappensWithChance(context_.options.goaway_chance)) stream.RetireConnection();
   if (stream.request().grpc) {
     auto call = std::allocate_shared<GrpcServerCall>(base::PoolAllocator<GrpcServerCall>(), stream,
@@ -110,7 +112,14 @@ void ServerSession::ReceiveEnd() {
 }
 
 void ServerSession::Produce(std::string& out, size_t limit_bytes) {
-  if (inner_ != nullptr) inner_->Produce(out, limit_bytes);
+  if (inner_ == nullptr) return;
+  inner_->Produce(out, limit_bytes);
+  backlog_.ReportStage();
+}
+
+void ServerSession::Sent(size_t bytes) {
+  inner_->Sent(bytes);
+  backlog_.ReportStage();
 }
 
 void ServerSession::Shutdown() {

@@ -5,7 +5,6 @@
 // ten seconds.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -48,17 +47,10 @@ struct ServerContext {
 
 class ServerSession final : public Session, public Http2Application {
  public:
-  // How much a client has shown of itself. It is identified when a handler assigns the connection
-  // to a user; without ServerOptions::find_account, by a certificate or by a call of the gRPC API.
-  enum class Shown { kFirstBytes, kIdentity };
-  using OnShown = std::function<void(Shown)>;
-
-  // `context` outlives the session.
-  ServerSession(SessionHost& host, const ServerContext& context, OnShown on_shown = nullptr)
-      : host_(host),
-        context_(context),
-        on_shown_(std::move(on_shown)),
-        backlog_(context.options.account, host, &context.options.find_account) {}
+  // `context` outlives the session. `slot` may be null. The client is identified when a handler
+  // says so (Room::IdentifyClient); without ServerOptions::find_account, also by its certificate.
+  ServerSession(SessionHost& host, const ServerContext& context,
+                const std::shared_ptr<ConnectionSlot>& slot = nullptr);
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
@@ -66,7 +58,7 @@ class ServerSession final : public Session, public Http2Application {
   size_t Show(std::span<std::string_view> parts) override {
     return inner_ == nullptr ? 0 : inner_->Show(parts);
   }
-  void Sent(size_t bytes) override { inner_->Sent(bytes); }
+  void Sent(size_t bytes) override;
   bool WantsRead() const override { return inner_ == nullptr ? !over_ : inner_->WantsRead(); }
   bool has_flow_control() const override { return inner_ != nullptr && inner_->has_flow_control(); }
   bool done() const override { return inner_ == nullptr ? over_ : inner_->done(); }
@@ -77,12 +69,10 @@ class ServerSession final : public Session, public Http2Application {
   std::shared_ptr<Http2StreamUser> OnRequest(Http2Stream& stream, SessionHost& host,
                                              bool over_limit) override;
   std::unique_ptr<Session> MakeSession(bool http2);
-  void NoteIdentified();
   void CloseAfter(absl::Duration delay);
 
   SessionHost& host_;
   const ServerContext& context_;
-  OnShown on_shown_;  // null once it is identified
   Backlog backlog_;
   std::string first_bytes_;  // while they may still become the preface
   std::unique_ptr<Executor::Timer> timer_;

@@ -38,6 +38,7 @@ class ForwardingExchange : public HttpExchange {
   void AssignConnection(const std::shared_ptr<Account>& account) override {
     inner_->AssignConnection(account);
   }
+  void IdentifyClient(std::string_view user) const override { inner_->IdentifyClient(user); }
   bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     return inner_->Upgrade(std::move(headers), std::move(on_message));
   }

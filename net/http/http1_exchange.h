@@ -48,6 +48,9 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   void AssignConnection(const std::shared_ptr<Account>& account) override {
     if (session_ != nullptr) session_->backlog_.AssignTo(account);
   }
+  void IdentifyClient(std::string_view user) const override {
+    if (session_ != nullptr) session_->backlog_.IdentifyClient(user);
+  }
   Executor& executor() override { return *this; }
 
   bool started() const { return started_; }

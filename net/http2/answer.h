@@ -38,6 +38,9 @@ class Http2Answer : public Face, public Http2StreamUser, public GuardedExecutor 
   bool WantsMore(size_t most_unsent_bytes) override {
     return stream_ != nullptr && stream_->WantsMore(most_unsent_bytes);
   }
+  void IdentifyClient(std::string_view user) const override {
+    if (stream_ != nullptr) stream_->backlog().IdentifyClient(user);
+  }
   Executor& executor() override { return *this; }
 
   void OnStreamDrain() override {

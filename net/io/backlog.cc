@@ -6,15 +6,19 @@ namespace pintle::net {
 
 void BacklogPart::ChargeBudget(size_t bytes) {
   charge_.Set(bytes);
-  if (host_ != nullptr && bytes > kShareBytes && timer_ == nullptr) WatchTaking();
+  was_empty_ = was_empty_ || bytes == 0;
+  if (host_ != nullptr && bytes > exempt_bytes_ && timer_ == nullptr) WatchTaking();
 }
 
 void BacklogPart::WatchTaking() {
   taken_bytes_ = 0;
+  was_empty_ = false;
   timer_ = host_->executor().After(kPatience, [this] {
     timer_.reset();
-    if (charge_.amount() <= kShareBytes) return;
-    if (full() && taken_bytes_ < kLeastTakenBytes) return host_->Abort();
+    if (charge_.amount() <= exempt_bytes_) return;
+    // A small client takes little because it asks for little.
+    const bool keeps_up = was_empty_ && charge_.amount() <= kShareBytes;
+    if (full() && taken_bytes_ < kLeastTakenBytes && !keeps_up) return host_->Abort();
     WatchTaking();
   });
 }
@@ -25,11 +29,13 @@ void BacklogPart::End() {
 }
 
 Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
-                 const FindAccount* find)
+                 const FindAccount* find, std::shared_ptr<ConnectionSlot> slot)
     : host_(host),
       connection_(account, &Account::connections),
       find_(find),
-      responses(account, &Account::responses, &host),
+      slot_(std::move(slot)),
+      // A few hundred unread shares would keep the budget full, and large responses waiting.
+      responses(account, &Account::responses, &host, /*exempt_bytes=*/0),
       requests(account, &Account::requests, &host),
       heads(account, &Account::heads, nullptr),
       partial_head(account, &Account::partial_heads, nullptr) {
@@ -39,7 +45,7 @@ Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
 
 void Backlog::AssignTo(const std::shared_ptr<Account>& account) {
   if (std::exchange(is_assigned_, true)) return;
-  if (on_assigned_) std::exchange(on_assigned_, nullptr)();
+  IdentifyClient("");
   for (BacklogPart* part : {&responses, &requests, &heads, &partial_head}) part->MoveTo(account);
   connection_.MoveTo(account);
   timer_.reset();

@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string_view>
 
 #include "absl/functional/any_invocable.h"
 
@@ -42,6 +43,10 @@ class Room {
   // Of a stream: fewer than `most_unsent_bytes` (kDrainBytes or more) are unsent, and all streams
   // of the connection together have not too much. False: OnDrain will call.
   virtual bool WantsMore(size_t most_unsent_bytes) = 0;
+
+  // The client has authenticated as `user`; empty: it needs no credentials. Until then, its
+  // connection is among the first to be closed when connections are scarce (connection_bound.h).
+  virtual void IdentifyClient(std::string_view /*user*/) const {}
 };
 
 }  // namespace pintle::net

@@ -146,6 +146,7 @@ void TlsSession::Begin(std::string_view bytes) {
   tls_ = policy_->NewServer(peer_->address);
   if (tls_ == nullptr) return Fail("tls: out of memory");
   UseWire();
+  if (on_begun_) on_begun_();
 }
 
 void TlsSession::UseWire() {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "net/io/session.h"
@@ -34,6 +35,9 @@ class TlsSession final : public Session, public SessionHost {
   TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed, MakeInner make_inner,
              HandshakeQueue* queue = nullptr);
   ~TlsSession() override;
+
+  // Of a server's end: the client's first bytes have arrived, and its handshake now takes memory.
+  void OnHandshakeBegun(absl::AnyInvocable<void()> callback) { on_begun_ = std::move(callback); }
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
@@ -78,6 +82,7 @@ class TlsSession final : public Session, public SessionHost {
   const std::shared_ptr<TlsPolicy> policy_;  // a server's
   const bool plain_too_ = false;
   MakeInner make_inner_;
+  absl::AnyInvocable<void()> on_begun_;
   std::shared_ptr<const PeerIdentity> peer_;
   HandshakeQueue* const queue_ = nullptr;
   std::shared_ptr<TlsSession*>

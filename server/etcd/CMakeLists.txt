@@ -18,6 +18,7 @@ pintle_sources(pintle_etcd
     leases/lease_service.cc
     service.cc
     watch/large_response.cc watch/leader_watch.cc
+    watch/watch_memory.cc
     watch/watch_messages.cc
     watch/watch_stream.cc
     worker_threads.cc

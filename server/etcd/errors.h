@@ -43,5 +43,7 @@ inline constexpr std::string_view kReasonDuplicateWatchId =
 inline constexpr std::string_view kReasonEmptyRange = "mvcc: watcher range is empty";
 inline constexpr std::string_view kReasonUnknownFilter = "pintle: unknown watch filter";
 inline constexpr std::string_view kReasonTooManyWatches = "pintle: too many watches on one stream";
+inline constexpr std::string_view kReasonNoWatchMemory =
+    "pintle: the watches of this client exceed its share of memory";
 
 }  // namespace pintle::server::etcd

@@ -58,6 +58,7 @@ struct EtcdFaceOptions {
       absl::Minutes(10);  // --watch-progress-notify-interval; at least 100 ms
   // Unsent bytes of one watch stream above which nothing more is pulled from its subscriptions.
   size_t watch_stream_bytes = size_t{1} << 20;
+  size_t watch_memory_bytes = size_t{4} << 30;  // of all watches themselves, without their events
   // Asks another member to take leadership over; `done`, on any thread, says whether that has
   // begun. Absent: MoveLeader is not supported.
   std::function<void(uint64_t target, absl::AnyInvocable<void(absl::Status)> done)> move_leader;

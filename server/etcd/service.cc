@@ -97,6 +97,12 @@ bool LearnersAnswer(std::string_view path) {
 }
 
 absl::Status CheckMetadata(const Service& service, const net::GrpcCall& call, bool stream) {
+  if (!service.member.auth_enabled()) {
+    call.IdentifyClient("");
+  } else if (stream) {
+    // This identifies the client, whose connection may carry nothing but a lease's keep-alives.
+    CallerOf(service, call, /*auth_revision=*/0).IgnoreError();
+  }
   const std::string_view version = call.metadata().Get(kClientVersion);
   if (!IsUtf8(version)) return ErrInvalidClientApiVersion();
   service.counters->client_versions.Count(version, stream);

@@ -18,6 +18,7 @@
 #include "server/etcd/errors.h"
 #include "server/etcd/etcd_face.h"
 #include "server/etcd/face_counters.h"
+#include "server/etcd/watch/watch_memory.h"
 #include "server/etcd/worker_threads.h"
 #include "server/replica/local_member.h"
 
@@ -39,6 +40,8 @@ struct Service {
   replica::LocalMember& member;
   const EtcdFaceOptions options;
   const std::shared_ptr<FaceCounters> counters = std::make_shared<FaceCounters>();
+  const std::unique_ptr<WatchMemory> watch_memory =
+      std::make_unique<WatchMemory>(options.watch_memory_bytes);
   const std::unique_ptr<WorkerThreads> passwords;
   const std::unique_ptr<WorkerThreads> long_reads;
   const std::unique_ptr<WorkerThreads> write_responses;  // their short reads

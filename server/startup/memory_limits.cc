@@ -34,28 +34,30 @@ MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_requ
   constexpr uint64_t kBytesPerConnection = 256 << 10;
   const uint64_t connections = std::min(std::max<uint64_t>(2 * total / kBytesPerConnection, 10'000),
                                         static_cast<uint64_t>(max_connections));
+  const uint64_t busy_connections = std::max<uint64_t>(total / kBytesPerConnection, 1024);
   const uint64_t etcd_buffers = part(32, 16, 256);
   const uint64_t etcd_uploads =
       std::max(etcd_buffers, std::min(4 * max_request_bytes, 256 * kMebibyte));
-  return {
-      .total = total,
-      .value_cache = part(16, 4, 88),
-      .watch_window = part(32, 4, 64),
-      .derived_cache = part(16, 4, 112),
-      .indexes = part(16, 4, 512),
-      .catch_up_log = total / 8,
-      .etcd_uploads = etcd_uploads,
-      .connections = static_cast<int>(connections),
-      .etcd_clients = {.responses = etcd_buffers,
-                       // Also holds the initial windows of the clients that wait.
-                       .requests = std::max(part(4, 64, 1024), 2 * etcd_uploads),
-                       .heads = etcd_buffers},
-      .api_clients = {.responses = part(16, 16, 256),
-                      .requests = part(16, 32, 256),
-                      .heads = part(32, 16, 256),
-                      .work = std::max(total / 4, 64 * kMebibyte),
-                      .connections = std::min(std::max<uint64_t>(total / kBytesPerConnection, 1024),
-                                              static_cast<uint64_t>(max_connections))}};
+  return {.total = total,
+          .value_cache = part(16, 4, 88),
+          .watch_window = part(32, 4, 64),
+          .derived_cache = part(16, 4, 112),
+          .indexes = part(16, 4, 512),
+          .catch_up_log = total / 8,
+          .etcd_uploads = etcd_uploads,
+          .etcd_watches = std::max(total / 2, 64 * kMebibyte),
+          .connections = static_cast<int>(connections),
+          .buffering_strangers = busy_connections,
+          .etcd_clients = {.responses = etcd_buffers,
+                           // Also holds the initial windows of the clients that wait.
+                           .requests = std::max(part(4, 64, 1024), 2 * etcd_uploads),
+                           .heads = etcd_buffers},
+          .api_clients = {
+              .responses = part(16, 16, 256),
+              .requests = part(16, 32, 256),
+              .heads = part(32, 16, 256),
+              .work = std::max(total / 4, 64 * kMebibyte),
+              .connections = std::min(busy_connections, static_cast<uint64_t>(max_connections))}};
 }
 
 uint64_t AvailableMemory(const std::string& root) {

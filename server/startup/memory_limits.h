@@ -16,7 +16,9 @@ struct MemoryLimits {
   size_t value_cache = 0, watch_window = 0, derived_cache = 0, indexes = 0;
   size_t catch_up_log = 0;  // the most that a large store keeps of its log for a follower
   size_t etcd_uploads = 0;  // reserved for large requests; part of etcd_clients.requests
-  int connections = 0;      // on all ports
+  size_t etcd_watches = 0;
+  int connections = 0;             // on all ports
+  size_t buffering_strangers = 0;  // unauthenticated connections that hold memory
   net::Account::Limits etcd_clients, api_clients;
 };
 

@@ -80,7 +80,9 @@ absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& cal
   const std::optional<std::string_view> token = TokenOf(call.metadata());
   if (token.has_value()) {
     absl::StatusOr<Caller> owner = OwnerOf(service, *token, auth_revision);
-    if (owner.ok()) NoteUser(service, call, owner->user);
+    if (!owner.ok()) return owner;
+    NoteUser(service, call, owner->user);
+    call.IdentifyClient(owner->user);
     return owner;
   }
   if (!CertificateCounts(service, call)) return Caller();

@@ -71,6 +71,9 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
   bool WantsMore(size_t most_unsent_bytes) override;
+  void IdentifyClient(std::string_view user) const override {
+    if (options_.outer != nullptr) options_.outer->IdentifyClient(user);
+  }
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
   void OnClose(absl::AnyInvocable<void()> callback) override {
     on_close_.Add(*executor_, std::move(callback));

@@ -28,6 +28,13 @@ constexpr absl::Duration kMinProgressInterval = absl::Milliseconds(100);
 // Long enough for two rounds of repair, and it slows down a client that watches again at once.
 constexpr absl::Duration kRereadInterval = absl::Milliseconds(500);
 constexpr int kMaxRereads = 20;
+constexpr size_t kWatchBytes = 64;
+
+// The stream and the hub each keep the range twice.
+size_t FeedBytesOf(const kv::KeyRange& range) {
+  constexpr size_t kFixedBytes = 768, kCopies = 4;
+  return kFixedBytes + kCopies * (range.key.size() + range.end.size());
+}
 
 // Up to a tenth of the interval, so that the streams of many clients do not all speak at once.
 absl::Duration Jitter(absl::Duration interval) {
@@ -95,6 +102,7 @@ void WatchStream::Close() {
 void WatchStream::CountWatches() {
   const auto count = static_cast<int64_t>(watches_.size());
   if (client_ != nullptr) client_->AddWatches(count - std::exchange(counted_watches_, count));
+  memory_.Set(watches_.size() * kWatchBytes);
 }
 
 void WatchStream::Receive(std::string_view bytes) {
@@ -165,7 +173,17 @@ std::string_view WatchStream::Refusal(const etcdserverpb::WatchCreateRequest& re
   if (request.watch_id() != 0 && watches_.contains(request.watch_id())) {
     return kReasonDuplicateWatchId;
   }
-  return watches_.size() >= kMaxWatches ? kReasonTooManyWatches : std::string_view();
+  if (watches_.size() >= kMaxWatches) return kReasonTooManyWatches;
+  return HasMemoryFor(range) ? std::string_view() : kReasonNoWatchMemory;
+}
+
+// A stream's first watches always pass: without authentication, the programs of a host are one
+// client, and kube-apiserver has a stream for each watch.
+bool WatchStream::HasMemoryFor(const kv::KeyRange& range) const {
+  constexpr size_t kFewWatches = 4, kSmallFeedBytes = 2048;
+  const size_t bytes = FeedBytesOf(range);
+  return (watches_.size() < kFewWatches && bytes <= kSmallFeedBytes) ||
+         memory_.budget().Fits(bytes);
 }
 
 int64_t WatchStream::PickId() {
@@ -180,6 +198,10 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
   }
   watch::SubscribeOptions options = OptionsOf(request);
   const std::string denial = Denial(request, options.range);
+  if (denial.empty() && client_ == nullptr) {
+    client_ = ClientOf(*service_, *call_);
+    memory_.MoveTo(service_->watch_memory->AccountOf(client_));
+  }
   call_->trace().SetKey(options.range.key, !options.range.single());
   const std::string_view reason =
       denial.empty() ? Refusal(request, options.range) : std::string_view(denial);
@@ -191,7 +213,6 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
   const int64_t id = request.watch_id() != 0 ? request.watch_id() : PickId();
   const int64_t feed_id = next_feed_++;
   watches_[id] = {.feed = feed_id, .progress_notify = request.progress_notify()};
-  if (client_ == nullptr) client_ = ClientOf(*service_, *call_);
   CountWatches();
   Feed& feed = feeds_[feed_id];
   feed.wanted = {.key = std::string(options.range.key),
@@ -200,6 +221,8 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
                  .deletes = options.want_deletes,
                  .prev_kv = options.prev_kv,
                  .fragment = request.fragment()};
+  feed.memory.MoveTo(memory_.account());
+  feed.memory.Set(FeedBytesOf(options.range));
   feed.watches.insert(id);
   int64_t revision = 0;
   feed.subscription = service_->member.hub().Subscribe(

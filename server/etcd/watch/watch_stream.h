@@ -6,10 +6,11 @@
 //
 // Thread: the call's; what a watch has missed is read by one of Service::catch_ups, so that nobody
 // else waits for it. Lives as long as its call; ends its subscriptions when that closes.
-// Limits: kMaxWatches per stream; nothing is pulled while unsent bytes are above
-// EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/io/room.h): a stream
-// that does not read costs one such amount, and then lags in the hub, alone. Without room for a
-// large answer it continues in small pieces, whatever the size of a revision or a value.
+// Limits: kMaxWatches per stream, and the client's share of WatchMemory; nothing is pulled while
+// unsent bytes are above EtcdFaceOptions::watch_stream_bytes, or the connection's part is full
+// (net/io/room.h): a stream that does not read costs one such amount, and then lags in the hub,
+// alone. Without room for a large answer it continues in small pieces, whatever the size of a
+// revision or a value.
 //
 // A large revision has the stream to itself while it goes to one watch: clientv3 cannot join
 // fragments that have other responses between them. Requests wait meanwhile.
@@ -83,6 +84,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     std::optional<Sending> sending;  // has not been sent to all of them
     absl::btree_set<int64_t> watches;
     Wanted wanted;
+    net::Charge memory;
     bool ready = false;   // in ready_
     bool behind = false;  // in behind_, or being read for: its subscription is not ours to touch
     // Woken since the last pull began. A subscription wakes only once until it is pulled from, so
@@ -111,6 +113,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
                      const kv::KeyRange& range) const;
   std::string_view Refusal(const etcdserverpb::WatchCreateRequest& request,
                            const kv::KeyRange& range) const;
+  bool HasMemoryFor(const kv::KeyRange& range) const;
   void Cancel(int64_t watch_id);
   void Woken(const std::vector<int64_t>& feeds);
   // The feed may be gone after this: its watch goes on with one that others have.
@@ -161,6 +164,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   bool reading_ = false;
   int64_t next_id_ = 0;
   activity::ClientPtr client_;  // null until the first watch
+  net::Charge memory_;          // of watches_; has an account once there is a client
   int64_t counted_watches_ = 0;
   bool counted_ = false;  // among the open streams
   bool progress_asked_ = false;

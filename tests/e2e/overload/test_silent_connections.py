@@ -1,5 +1,6 @@
-"""Strangers who open more connections than the member's limit lock out neither etcd's clients nor users."""
+"""Strangers and clients who open more connections than the member's limit lock out neither etcd's clients nor users."""
 
+import contextlib
 import socket
 import time
 import unittest
@@ -8,8 +9,9 @@ from tests.lib import http1
 from tests.lib.api import CORE
 from tests.lib.api_server import ApiServer, pintle_only
 from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import Gateway, encoded
 from tests.lib.pki import client_tls
-from tests.lib.processes import main
+from tests.lib.processes import free_ports, main
 
 DESCRIPTORS = 400  # leaves 60 for connections
 STRANGERS = 130
@@ -21,7 +23,9 @@ SILENCE_TIMEOUT = 10
 class SilentConnections(unittest.TestCase):
     def setUp(self):
         self.api = self.enterContext(ApiServer())
-        self.api.start(wrapper=("prlimit", f"--nofile={DESCRIPTORS}"))
+        self.metrics_url = f"http://127.0.0.1:{free_ports(1)[0]}"
+        self.api.start(etcd_flags=["--listen-metrics-urls=" + self.metrics_url, "--bcrypt-cost=4"],
+                       wrapper=("prlimit", f"--nofile={DESCRIPTORS}"))
         self.tls = client_tls()
 
     def connect(self, url):
@@ -54,6 +58,12 @@ class SilentConnections(unittest.TestCase):
     def silent(self, port):
         return lambda: self.enterContext(socket.create_connection(("127.0.0.1", port), timeout=DEADLINE))
 
+    def leak(self, url, method, path, body=None, headers=None):
+        def open_one():
+            with contextlib.suppress(*http1.ERRORS):
+                self.connect(url).request(method, path, body, headers)
+        return open_one
+
     def test_connections_that_send_nothing(self):
         self.check_beside(self.silent(self.api.port))
 
@@ -70,6 +80,34 @@ class SilentConnections(unittest.TestCase):
 
     def test_connections_that_stay_after_a_401(self):
         self.check_beside(lambda: self.connect(self.api.url).request("GET", CORE, headers={"Authorization": "Bearer junk"}))
+
+    def test_connections_to_the_metrics_port_that_ask_for_the_gateway(self):
+        self.check_beside(self.leak(self.metrics_url, "GET", "/v3"))
+
+    def test_connections_that_an_administrator_leaks(self):
+        self.check_beside(self.leak(self.api.url, "GET", CORE, headers=self.api.client().credentials))
+
+    def test_connections_that_an_etcd_client_leaks(self):
+        self.check_beside(self.leak(self.api.etcd_url, "POST", "/v3/kv/range", {"key": encoded("a")}))
+
+    def test_connections_of_a_stranger_and_of_another_etcd_user_on_the_same_host(self):
+        gateway = Gateway(self.api.etcd_url)
+        for name in ("root", "leaky"):
+            gateway.must("auth/user/add", {"name": name, "password": "p"})
+        gateway.must("auth/role/add", {"name": "root"})
+        gateway.must("auth/user/grant", {"user": "root", "role": "root"})
+        gateway.must("auth/enable")
+        root, leaky = ({"Authorization": gateway.must("auth/authenticate", {"name": name, "password": "p"})["token"]}
+                       for name in ("root", "leaky"))
+        read = ("POST", "/v3/kv/range", {"key": encoded("a")})
+        for credentials in (None, leaky):
+            open_one = self.leak(self.api.etcd_url, *read, credentials)
+            for _ in range(STRANGERS):
+                open_one()
+            user = self.connect(self.api.etcd_url)
+            for _ in range(STRANGERS):
+                self.assertEqual(user.request(*read, root).status, 200)
+                open_one()
 
 
 if __name__ == "__main__":

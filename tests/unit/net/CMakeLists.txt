@@ -15,6 +15,7 @@ pintle_test(net_tests
     http2/http2_connection_test.cc
     http2/http2_session_test.cc
     io/backlog_test.cc
+    io/connection_bound_test.cc
     io/event_loop_test.cc
     io/guarded_executor_test.cc
     io/keepalive_test.cc

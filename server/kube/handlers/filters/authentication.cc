@@ -61,8 +61,12 @@ void NoteRequester(const PassPtr& pass) {
     call.audit->user = pass->user;
     NoteReceived(*call.audit, *call.face.options.audit);
   }
-  if (pass->user->name != User::Anonymous().name)
+  if (call.face.authenticator == nullptr) {
+    call.reply.exchange->IdentifyClient("");
+  } else if (pass->user->name != User::Anonymous().name) {
+    call.reply.exchange->IdentifyClient(pass->user->name);
     call.reply.exchange->AssignConnection(call.face.flow.AccountOf(*pass->user));
+  }
   // The certificate behind a web UI session lasts hours, and would raise the alert on expiry.
   if (const auto& shown = call.request.certificate;
       shown != nullptr && !call.request.headers.Has("cookie"))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "net/io/backlog.h"
@@ -29,12 +30,9 @@ constexpr std::string_view kRelaySandbox =
 // Kept alive by the exchange's OnClose.
 class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
  public:
-  // Takes over one connection of `bound`, which may be null.
-  RelayedRequest(Reply reply, const TicketPtr& ticket, std::unique_ptr<RelayPolicy> policy,
-                 std::shared_ptr<net::ConnectionBound> bound)
+  RelayedRequest(Reply reply, const TicketPtr& ticket, std::unique_ptr<RelayPolicy> policy)
       : reply_(std::move(reply)),
         policy_(std::move(policy)),
-        bound_(std::move(bound)),
         ticket_(ticket),
         connection_(ticket->account(), &net::Account::connections),
         head_bytes_(ticket->account()),
@@ -42,11 +40,15 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     ticket_->HandOver();
     connection_.Set(1);
   }
-  ~RelayedRequest() {
-    if (bound_ != nullptr) bound_->Give();
-  }
   RelayedRequest(const RelayedRequest&) = delete;
   RelayedRequest& operator=(const RelayedRequest&) = delete;
+
+  // Takes over one connection of `bound`, which aborts the request if `user` holds too many.
+  void CountFor(std::shared_ptr<net::ConnectionBound> bound, std::string_view user) {
+    slot_.emplace(std::move(bound), "relay", exchange().executor().loop(),
+                  Weak(&RelayedRequest::Abort));
+    slot_->Identify(user);
+  }
 
   void Start(net::HttpOrigin backend, net::HttpClientRequest request) {
     has_unread_body_ = request.streamed_body.has_value();
@@ -146,7 +148,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     if (state == State::kEnded) return Release();
     if (state == State::kStreaming) {
       // Finish would present the part that has arrived as the whole response.
-      if (!status.ok()) return net::GuardedExecutor::AbortRequest(exchange().executor());
+      if (!status.ok()) return Abort();
       return exchange().Finish();
     }
     if (!status.ok()) return Fail(policy_->Unreachable(std::string(status.message())));
@@ -186,6 +188,8 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
                                                [self = shared_from_this()] { self->Release(); });
   }
 
+  void Abort() { net::GuardedExecutor::AbortRequest(exchange().executor()); }
+
   void Fail(const StatusError& error) {
     state_ = State::kEnded;
     reply_.SendError(error);
@@ -202,7 +206,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
 
   const Reply reply_;
   const std::unique_ptr<RelayPolicy> policy_;
-  const std::shared_ptr<net::ConnectionBound> bound_;
+  std::optional<net::ConnectionSlot> slot_;
   const TicketPtr ticket_;
   net::Charge connection_, head_bytes_, collected_bytes_;
   std::unique_ptr<net::HttpClient::StreamHandle> stream_;
@@ -256,8 +260,9 @@ void Relay(const Call& call, net::HttpOrigin backend, net::HttpClientRequest req
         !IsFrontProxyHeader(face.options.authentication.front_proxy, name))
       request.headers.Add(name, value);
   }
-  std::make_shared<RelayedRequest>(reply, call.ticket, std::move(policy), bound)
-      ->Start(std::move(backend), std::move(request));
+  const auto relayed = std::make_shared<RelayedRequest>(reply, call.ticket, std::move(policy));
+  if (bound != nullptr) relayed->CountFor(bound, call.info.user->name);
+  relayed->Start(std::move(backend), std::move(request));
 }
 
 bool IsRedirect(int status, const net::Headers& headers) {

@@ -192,6 +192,24 @@ TEST_F(BacklogTest, WhoTakesNothingIsClosedWhileTheOthersNeedTheRoom) {
   EXPECT_GT(left, 0u);
 }
 
+TEST_F(BacklogTest, ManySmallUnreadResponsesDoNotKeepTheBudgetFull) {
+  const auto ask = [](Client& client) { client.Call(1, "/t.T/Answer", "30000"); };
+  while (!account_->responses.full()) {
+    silent_.push_back(Connect());
+    for (int i = 0; i < 4; ++i) ask(*silent_.back());  // the window takes about half
+  }
+  // This one has a response unsent whenever the timer looks, but has read the earlier one.
+  auto reader = Connect();
+  for (int i = 0; i < 3; ++i) ask(*reader);
+  reader->Exchange(Frame(kWindowUpdateFrame, 0, 0, Fixed32(30'000)));
+  ask(*reader);
+  reader->Wait(BacklogPart::kPatience);
+  EXPECT_FALSE(reader->host.aborted);
+  silent_.front()->Wait(BacklogPart::kPatience);
+  silent_.front()->Wait(BacklogPart::kPatience);
+  EXPECT_TRUE(silent_.front()->host.aborted);
+}
+
 TEST_F(BacklogTest, WhatIsNotFullClosesNobody) {
   auto silent = Connect();
   silent->Call(10, "/t.T/Answer", std::to_string(kSmall));

@@ -125,6 +125,27 @@ TEST(WatchServiceTest, RefusedCreateLeavesTheStreamUsable) {
                           Created(0, 1)));
 }
 
+TEST(WatchServiceTest, AClientsStreamsShareItsPartOfTheMemory) {
+  Harness harness({.watch_memory_bytes = 100'000});
+  const auto create_until_refused = [](StreamClient& stream, const std::string& prefix) {
+    int created = 0;
+    for (; created < 1000; ++created) {
+      stream.Send("create_request { key: \"" + prefix + std::to_string(created) + "\" }");
+      if (stream.Take().at(0) == Refused(1, std::string(kReasonNoWatchMemory))) break;
+    }
+    return created;
+  };
+  StreamClient first(harness, kWatch), second(harness, kWatch), third(harness, kWatch);
+  const int share = create_until_refused(first, "a");
+  EXPECT_NEAR(share, 90, 10);
+  EXPECT_EQ(create_until_refused(second, std::string(1000, 'b')), 0);
+  EXPECT_EQ(create_until_refused(second, "b"), 4);
+  for (int id = 0; id < share; ++id)
+    first.Send("cancel_request { watch_id: " + std::to_string(id) + " }");
+  EXPECT_THAT(first.Take(), SizeIs(share));
+  EXPECT_NEAR(create_until_refused(third, "c"), share - 4, 1);
+}
+
 TEST(WatchServiceTest, EmptyKeyIsTheFirst) {
   Harness harness;
   StreamClient stream(harness, kWatch);
