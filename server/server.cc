@@ -77,15 +77,18 @@ int IoThreadCount(const Config& config) {
   return config.io_threads > 0 ? static_cast<int>(config.io_threads) : SomeThreads();
 }
 
-std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files, int limit) {
-  return std::make_shared<net::ConnectionBound>(limit, [files](int open, int most) {
+std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files,
+                                                       const MemoryLimits& memory) {
+  const auto on_tight = [files](int open, int most) {
     Log(spdlog::level::warn,
         open > most ? "rejected a connection: too many open connections"
                     : "open connections are at 80% of the limit",
         {{"open", open},
          {"limit", most},
          {"file-descriptor-limit", static_cast<int64_t>(files.all)}});
-  });
+  };
+  return std::make_shared<net::ConnectionBound>(memory.connections, on_tight,
+                                                memory.buffering_strangers);
 }
 
 // As etcd tells it in its Status: 0 when there is none.
@@ -404,6 +407,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.quota_backend_bytes = QuotaOf(config);
   options.election_timeout = absl::Milliseconds(config.election_timeout_ms);
   options.watch_progress_interval = config.watch_progress_notify_interval;
+  options.watch_memory_bytes = memory.etcd_watches;
   PINTLE_ASSIGN_OR_RETURN(options.auth, AuthOptionsOf(config));
   options.move_leader = [this](uint64_t target, absl::AnyInvocable<void(absl::Status)> done) {
     node->MoveLeader(target, std::move(done));
@@ -600,7 +604,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   if (tokens != nullptr) tokens->Attach(impl.node->member());
   impl.facts = facts;
   facts->Attach(impl.node->member(), static_cast<uint64_t>(QuotaOf(config)));
-  impl.connections = BoundConnections(files, memory.connections);
+  impl.connections = BoundConnections(files, memory);
   net::LimitPooledConnections(files.connections - impl.connections->most(), impl.connections);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));
   if (own.standby != nullptr) PINTLE_RETURN_IF_ERROR(own.standby->TakeOver(impl.node->member()));
