@@ -4,6 +4,7 @@
 #include <string_view>
 #include <variant>
 
+#include "absl/container/inlined_vector.h"
 #include "kv/errors.h"
 #include "kv/mvcc/read_planner.h"
 #include "kv/mvcc/selection.h"
@@ -19,9 +20,9 @@ constexpr int64_t kDeletionCopiesOfKey = 3;
 constexpr int64_t kPlanBytesPerRow = 12;
 constexpr int64_t kPlanBytesPerBareKey = 80;
 constexpr int64_t kPeakBytesPerRow = Selection::kPeakBytesPerRow;
+constexpr int64_t kRecordOverheadBytes = 50;
 
 constexpr int64_t kSampledEntries = 256;
-constexpr int64_t kMaxWalkedEntries = 1'000'000;
 
 int64_t DeletionBytes(int64_t keys, int64_t key_bytes) {
   return keys * kDeletionBytesPerKey + key_bytes * kDeletionCopiesOfKey;
@@ -57,13 +58,17 @@ struct EntrySizes {
   int64_t record_bytes = 0;
   int64_t longest_key = 0;
   int64_t largest_record = 0;
+  bool is_exact = true;  // otherwise only the count is, and the rest are upper bounds
 
+  void Add(const EntrySizes& other) {
+    count += other.count;
+    key_bytes += other.key_bytes;
+    record_bytes += other.record_bytes;
+    longest_key = std::max(longest_key, other.longest_key);
+    largest_record = std::max(largest_record, other.largest_record);
+  }
   void Add(std::string_view key, int64_t record) {
-    ++count;
-    key_bytes += std::ssize(key);
-    record_bytes += record;
-    longest_key = std::max<int64_t>(longest_key, std::ssize(key));
-    largest_record = std::max(largest_record, record);
+    Add({1, std::ssize(key), record, std::ssize(key), record});
   }
   // An upper bound for any `limit` of them.
   EntrySizes AtMost(int64_t limit) const {
@@ -76,14 +81,69 @@ struct EntrySizes {
   }
 };
 
+// The puts in all branches of a transaction. Its ranges can return them, each range again, although
+// the index does not have them yet.
+class TxnPuts {
+ public:
+  explicit TxnPuts(const Command& command) {
+    if (const auto* txn = std::get_if<TxnRequest>(&command)) Collect(*txn);
+    std::ranges::sort(puts_, {}, &Put::key);
+    for (Put& put : puts_) {
+      put.key_bytes_before = all_.key_bytes;
+      put.record_bytes_before = all_.record_bytes;
+      all_.Add(put.key, put.record_bytes);
+    }
+  }
+
+  EntrySizes In(const KeyRange& range) const {
+    const auto first = std::ranges::lower_bound(puts_, range.key.view(), {}, &Put::key);
+    const auto end = std::partition_point(first, puts_.end(),
+                                          [&](const Put& put) { return range.Contains(put.key); });
+    if (first == end) return {};
+    const Put& last = *(end - 1);
+    const int64_t key_bytes =
+        last.key_bytes_before + std::ssize(last.key) - first->key_bytes_before;
+    const int64_t record_bytes =
+        last.record_bytes_before + last.record_bytes - first->record_bytes_before;
+    return {end - first, key_bytes, record_bytes, std::min(key_bytes, all_.longest_key),
+            std::min(record_bytes, all_.largest_record)};
+  }
+
+ private:
+  struct Put {
+    std::string_view key;
+    int64_t record_bytes = 0;
+    int64_t key_bytes_before = 0;
+    int64_t record_bytes_before = 0;
+  };
+
+  void Collect(const TxnRequest& txn) {
+    for (const TxnOps* branch : {&txn.success, &txn.failure}) {
+      for (const TxnOp& op : *branch) {
+        const auto* nested = std::get_if<std::shared_ptr<TxnRequest>>(&op);
+        if (nested != nullptr && *nested != nullptr) Collect(**nested);
+        if (const auto* put = std::get_if<PutRequest>(&op)) {
+          const auto bytes = static_cast<int64_t>(put->key.size() + put->value.size());
+          puts_.push_back({put->key.view(), bytes + kRecordOverheadBytes});
+        }
+      }
+    }
+  }
+
+  absl::InlinedVector<Put, 4> puts_;  // in key order
+  EntrySizes all_;
+};
+
 class CostEstimator {
  public:
-  // The index counts the keys of a range, but only a walk finds their sizes. Without `walks`, a
-  // large range is taken for as large as the store.
-  CostEstimator(KeyTree::Root keys, const LeaseRoots& leases, const StoreSize& size, bool walks)
-      : keys_(keys), leases_(leases), size_(size), walks_(walks) {}
+  // The index counts the keys of a range, but only a walk finds their sizes. A range that does not
+  // fit into `max_walked_entries` is taken for as large as the store.
+  CostEstimator(KeyTree::Root keys, const LeaseRoots& leases, const StoreSize& size,
+                const TxnPuts& puts, int64_t max_walked_entries)
+      : keys_(keys), leases_(leases), size_(size), puts_(puts), walk_left_(max_walked_entries) {}
 
   bool overfills_lease() const { return overfills_lease_; }
+  bool overstates_plan() const { return overstates_plan_; }
 
   CommandCost operator()(const PutRequest& put) {
     if (put.lease && IsFullFor(put)) overfills_lease_ = true;
@@ -95,7 +155,9 @@ class CostEstimator {
   }
 
   CommandCost operator()(const DeleteRangeRequest& request) {
-    const EntrySizes deleted = Measure(request.range, 0, CountLive(keys_, request.range));
+    const EntrySizes deleted = MeasureDeleted(CountLive(keys_, request.range), [&](int64_t count) {
+      return Measure(request.range, 0, count);
+    });
     CommandCost cost = CostOfDeletion(deleted);
     if (request.prev_kv) cost.Add(CostOfResponse(deleted, /*keys_only=*/false));
     cost.deletion_bytes = cost.peak_bytes;
@@ -103,9 +165,11 @@ class CostEstimator {
   }
 
   CommandCost operator()(const LeaseRevokeRequest& request) {
-    return CostOfDeletion(Measure(CountKeysOf(leases_, request.id), [&](const auto& add) {
+    const auto walk = [&](const auto& add) {
       VisitKeysOf(leases_, request.id, [&](std::string_view key) { return add(key, 0); });
-    }));
+    };
+    return CostOfDeletion(MeasureDeleted(CountKeysOf(leases_, request.id),
+                                         [&](int64_t count) { return Measure(count, walk); }));
   }
 
   CommandCost operator()(const RangeRequest& request) {
@@ -114,15 +178,19 @@ class CostEstimator {
     // Tombstones are among the dirty entries.
     if (is_past)
       count += request.range.single() ? 1 : KeyTree::CountDirty(keys_, BoundsOf(request.range));
-    if (request.count_only) return {.steps = is_past ? count : 1};
+    const EntrySizes own = puts_.In(request.range);
+    if (request.count_only) return {.steps = is_past ? count + own.count : 1};
     const bool ends_at_limit = request.limit > 0 && request.sort_target == SortTarget::kKey &&
                                !request.filtered() && !is_past;
-    const int64_t visited = ends_at_limit ? std::min(count, request.limit) : count;
-    const bool takes_first = ends_at_limit && request.in_key_order();
-    const EntrySizes candidates =
-        Measure(request.range, request.revision, takes_first ? visited : count);
+    const int64_t max_visited = ends_at_limit ? request.limit : INT64_MAX;
+    const bool backward = ends_at_limit && !request.in_key_order() && !request.range.single();
+    EntrySizes candidates =
+        Measure(request.range, request.revision, std::min(count, max_visited), backward);
+    if (request.keys_only && !candidates.is_exact) overstates_plan_ = true;
+    candidates.Add(own);
+    count += own.count;
     CommandCost cost = CostOfResponse(candidates.AtMost(request.limit), request.keys_only);
-    cost.steps = visited;
+    cost.steps = std::min(count, max_visited);
     // Selection reads these candidates' records to decide among them, and keeps a row for each.
     const bool needs_numbers = request.sort_target == SortTarget::kVersion ||
                                request.sort_target == SortTarget::kCreate ||
@@ -183,47 +251,65 @@ class CostEstimator {
     return entry == nullptr || entry->lease() != put.lease;
   }
 
-  // The first `count` entries of the range, at `revision` if that is above 0.
-  EntrySizes Measure(const KeyRange& range, int64_t revision, int64_t count) {
+  // If their number alone is too large, the sizes only go into the error message, and a sample will
+  // do.
+  template <typename MeasureFirst>
+  EntrySizes MeasureDeleted(int64_t count, const MeasureFirst& measure_first) const {
+    if (DeletionBytes(count, 0) <= size_.max_write_bytes()) return measure_first(count);
+    EntrySizes sizes = measure_first(kSampledEntries);
+    if (sizes.is_exact) {
+      sizes.key_bytes = sizes.key_bytes / kSampledEntries * count;
+      sizes.record_bytes = sizes.record_bytes / kSampledEntries * count;
+    }
+    sizes.count = count;
+    return sizes;
+  }
+
+  // The first or last `count` entries of the range, at `revision` if that is above 0.
+  EntrySizes Measure(const KeyRange& range, int64_t revision, int64_t count,
+                     bool backward = false) {
     return Measure(count, [&](const auto& add) {
       const auto visit = [&](const KeyEntry& entry) {
         const auto version = entry.VersionAt(revision > 0 ? revision : INT64_MAX);
         return add(entry.key(), version ? int64_t{version->record_bytes} : 0);
       };
-      if (revision > 0) return WalkRange<Visiting::kAll>(keys_, range, visit);
-      WalkRange<Visiting::kLive>(keys_, range, visit);
+      if (revision > 0) {
+        WalkRange<Visiting::kAll>(keys_, range, visit);
+      } else if (backward) {
+        KeyTree::WalkBackward<Visiting::kLive>(keys_, BoundsOf(range), visit);
+      } else {
+        WalkRange<Visiting::kLive>(keys_, range, visit);
+      }
     });
   }
 
   template <typename Walk>
   EntrySizes Measure(int64_t count, const Walk& walk) {
     if (count == 0) return {};
-    if (!walks_ && count > kSampledEntries)
-      return {count, size_.index_bytes, size_.record_bytes, size_.index_bytes, size_.record_bytes};
-    // If their number alone is too large, the sizes only go into the error message.
-    const bool may_fit = count * kPeakBytesPerRow <= size_.max_write_bytes();
-    const int64_t limit = std::min(count, may_fit ? walk_left_ : kSampledEntries);
+    if (count > walk_left_) {
+      return {count,
+              size_.index_bytes,
+              size_.record_bytes,
+              size_.index_bytes,
+              size_.record_bytes,
+              /*is_exact=*/false};
+    }
     EntrySizes sizes;
     walk([&](std::string_view key, int64_t record_bytes) {
       sizes.Add(key, record_bytes);
-      return sizes.count < limit;
+      return sizes.count < count;
     });
     walk_left_ -= sizes.count;
-    if (sizes.count < limit || sizes.count == 0) return sizes;
-    // The entries that the walk has not reached count with the average.
-    const int64_t rest = count - sizes.count;
-    sizes.key_bytes += sizes.key_bytes / sizes.count * rest;
-    sizes.record_bytes += sizes.record_bytes / sizes.count * rest;
-    sizes.count = count;
     return sizes;
   }
 
   const KeyTree::Root keys_;
   const LeaseRoots& leases_;
   const StoreSize& size_;
-  const bool walks_;
-  int64_t walk_left_ = kMaxWalkedEntries;
+  const TxnPuts& puts_;
+  int64_t walk_left_;
   bool overfills_lease_ = false;
+  bool overstates_plan_ = false;
 };
 
 }  // namespace
@@ -237,18 +323,22 @@ int64_t MaxStepsOfTxn(KeyTree::Root keys) {
 absl::StatusOr<int64_t> CheckCostOf(const Command& command, KeyTree::Root keys,
                                     const LeaseRoots& leases, const StoreSize& size) {
   const int64_t max_bytes = size.max_write_bytes();
+  const int64_t max_steps = MaxStepsOfTxn(keys);
+  const TxnPuts puts(command);
   CommandCost cost;
-  for (const bool walks : {false, true}) {
-    CostEstimator estimator(keys, leases, size, walks);
+  for (const int64_t max_walked : {kSampledEntries, max_steps}) {
+    CostEstimator estimator(keys, leases, size, puts, max_walked);
     cost = std::visit(estimator, command);
     if (estimator.overfills_lease()) return ErrLeaseFull();
-    if (cost.peak_bytes <= max_bytes && (cost.steps <= 1 || cost.steps <= MaxStepsOfTxn(keys)))
-      return cost.plan_bytes;
+    // Plans share a budget, so one that counts as the whole index would keep other writes out.
+    if (estimator.overstates_plan() && max_walked < max_steps) continue;
+    if (cost.peak_bytes <= max_bytes && cost.steps <= max_steps) return cost.plan_bytes;
   }
-  if (cost.peak_bytes <= max_bytes) return ErrTxnReadsTooMuch();
+  if (cost.steps > max_steps) return ErrTxnReadsTooMuch();
   if (cost.deletion_bytes <= max_bytes) return ErrTxnTooLarge();
   // The advice has to hold for the later parts too, when tombstones have made the index larger.
-  const int64_t fitting = max_bytes / 2 / (cost.deletion_bytes / cost.deleted_keys);
+  const int64_t fitting =
+      std::max<int64_t>(1, max_bytes / 2 / (cost.deletion_bytes / cost.deleted_keys));
   return std::holds_alternative<LeaseRevokeRequest>(command) ? ErrRevocationTooLarge(fitting)
                                                              : ErrDeletionTooLarge(fitting);
 }

@@ -88,6 +88,46 @@ TEST_F(RequestCostTest, CountsTheValuesThatATransactionKeepsOrReturns) {
   EXPECT_EQ(Check(Repeated(RangeOf(All(), /*revision=*/2), 20)), ErrTxnTooLarge());
 }
 
+TEST_F(RequestCostTest, CountsWhatARangeReturnsOfItsTransactionsPuts) {
+  const auto after_large_put = [](const KeyRange& range, int times) {
+    TxnRequest txn = Repeated(RangeOf(range), times);
+    txn.success.insert(
+        txn.success.begin(),
+        {PutOf("a", ""), Nested({.success = {PutOf("b", std::string(1'000'000, 'v'))}}),
+         PutOf("c", "")});
+    return txn;
+  };
+  for (const KeyRange& range : {KeyRange{"b", ""}, KeyRange{"b", "c"}, All()}) {
+    EXPECT_TRUE(Check(after_large_put(range, 10)).ok());
+    EXPECT_EQ(Check(after_large_put(range, 20)), ErrTxnTooLarge());
+  }
+  for (const KeyRange& range : {KeyRange{"a", "b"}, KeyRange{"c", ""}, KeyRange{"c", "a"}})
+    EXPECT_TRUE(Check(after_large_put(range, 100)).ok());
+
+  TxnRequest txn;
+  for (int i = 0; i < 1000; ++i) txn.success.emplace_back(PutOf(KeyOf(i), ""));
+  txn.success.insert(txn.success.end(), 1000, RangeRequest{.range = All(), .keys_only = true});
+  EXPECT_EQ(Check(txn), ErrTxnTooLarge());
+}
+
+TEST_F(RequestCostTest, FindsLongKeysAfterManyOtherRanges) {
+  Fill(0, 10'001);
+  Fill(10'001, 120, {.key = std::string(100'000, 'k')});
+  TxnRequest txn = Repeated(RangeRequest{.range = Keys(0, 10'000),
+                                         .limit = 1,
+                                         .sort_order = SortOrder::kDescend,
+                                         .sort_target = SortTarget::kMod},
+                            101);
+  txn.success.emplace_back(DeleteOf(Keys(10'000, 200)));
+  EXPECT_TRUE(IsTooLargeToDelete(txn));
+}
+
+TEST_F(RequestCostTest, APlanCountsOnlyItsOwnKeys) {
+  Fill(0, 10'000);
+  const RangeRequest keys{.range = Keys(0, 300), .keys_only = true};
+  EXPECT_LT(store_->view()->CheckCost(Repeated(keys, 1)).value(), 300 * 200);
+}
+
 TEST_F(RequestCostTest, LimitsTheKeysThatATransactionVisits) {
   Fill(0, 10'000);
   TxnRequest txn;
