@@ -1,6 +1,7 @@
 #include "kv/auth/authorize.h"
 
 #include <memory>
+#include <set>
 #include <variant>
 
 #include "base/status_macros.h"
@@ -65,11 +66,12 @@ class Rights {
   }
 
   absl::Status MayUseLease(LeaseId id) const {
-    if (!id || id == allowed_lease_ || state_.CheckRoot(caller_).ok()) return absl::OkStatus();
+    if (!id || allowed_leases_.contains(id.value()) || state_.CheckRoot(caller_).ok())
+      return absl::OkStatus();
     for (const std::string& key : keys_of_(id)) {
       PINTLE_RETURN_IF_ERROR(state_.CheckWrite(caller_, {key, ""}));
     }
-    allowed_lease_ = id;
+    allowed_leases_.insert(id.value());
     return absl::OkStatus();
   }
 
@@ -86,7 +88,8 @@ class Rights {
   const AuthState& state_;
   const Caller& caller_;
   const KeysOfLease keys_of_;
-  mutable LeaseId allowed_lease_;  // or each put of a transaction would check all its keys again
+  // Without it, each put of a transaction would check all keys of its lease again.
+  mutable std::set<int64_t> allowed_leases_;
 };
 
 }  // namespace

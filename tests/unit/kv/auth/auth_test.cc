@@ -194,6 +194,22 @@ TEST_F(AuthTest, LeasesBelongToWhoMayWriteTheirKeys) {
   EXPECT_EQ(As(User("root"), LeaseRevokeRequest{LeaseId(7)}), "lease@5 7 ttl 60");
 }
 
+TEST_F(AuthTest, ATransactionChecksEachLeaseOnce) {
+  Enable();
+  Grant("r", auth::kWrite, {"w", "x"});
+  TxnRequest txn;
+  for (int i = 0; i < 10; ++i) txn.success.emplace_back(PutOf("w1", "v", 1 + i % 2));
+  std::vector<int64_t> checked;
+  const auto keys_of = [&](LeaseId id) {
+    checked.push_back(id.value());
+    return std::vector<std::string>{id == LeaseId(3) ? "secret" : "w2"};
+  };
+  EXPECT_TRUE(AuthorizeTxn(store_->view()->auth(), User("u"), txn, keys_of).ok());
+  EXPECT_THAT(checked, ElementsAre(1, 2));
+  txn.success.emplace_back(PutOf("w1", "v", 3));
+  EXPECT_FALSE(AuthorizeTxn(store_->view()->auth(), User("u"), txn, keys_of).ok());
+}
+
 TEST_F(AuthTest, ViewsKeepTheirMoment) {
   Enable();
   const auto before = store_->view();
