@@ -48,7 +48,8 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
   }
   StatusError error = InternalError(message);
   error.lacks_key = absl::IsDataLoss(status);
-  error.lease_gone = says("requested lease not found");
+  // A full lease is replaced like an expired one, or a burst of Events would fail for a minute.
+  error.lease_gone = says("requested lease not found") || status == kv::ErrLeaseFull();
   return error;
 }
 

@@ -42,6 +42,21 @@ class LargeDeletions(unittest.TestCase):
         status = pathlib.Path(f"/proc/{member.process.pid()}/status").read_text()
         self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10, MEMORY_LIMIT)
 
+    def test_events_get_another_lease_when_theirs_is_full(self):
+        member = Member(temporary_directory(self.addCleanup), api=True)
+        self.addCleanup(member.stop)
+        member.start(f"--memory-limit-bytes={32 << 20}", f"--max-txn-ops={KEYS_PER_TXN}", "--unsafe-no-fsync")
+
+        def lease_of_new_event(name):
+            event = {"metadata": {"name": name}, "involvedObject": {"namespace": "default"}}
+            member.api.must("POST", "/api/v1/namespaces/default/events", event)
+            return member.gateway.must("kv/range", {"key": encoded(f"/registry/events/default/{name}")})["kvs"][0]["lease"]
+        full = lease_of_new_event("first")
+        for first in (0, KEYS_PER_TXN):
+            member.gateway.must("kv/txn", {"success": [{"request_put": {"key": key(number), "lease": full}}
+                                                       for number in range(first, first + KEYS_PER_TXN)]})
+        self.assertNotEqual(lease_of_new_event("second"), full)
+
 
 if __name__ == "__main__":
     main()
