@@ -8,12 +8,13 @@
 
 #include "absl/status/status.h"
 #include "kv/store.h"
+#include "server/replica/codec/command_codec.h"
 
 namespace pintle::server::replica {
 
-// `request`: a DeleteRangeRequest. RESOURCE_EXHAUSTED, with the number of keys that would fit, by
-// an estimate from the first keys of the range.
-absl::Status CheckDeletionFits(const kv::ReadView& view, std::string_view request,
+// Of a DeleteRange or a Txn. RESOURCE_EXHAUSTED, with the number of keys that would fit, by an
+// estimate from the first keys of the largest range.
+absl::Status CheckDeletionFits(const kv::ReadView& view, RequestKind kind, std::string_view body,
                                uint64_t available_bytes);
 
 }  // namespace pintle::server::replica

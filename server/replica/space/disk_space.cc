@@ -39,9 +39,9 @@ absl::Status DiskSpace::Check(RequestKind kind, std::string_view body) {
   // Not left to the alarm, which may never be applied on a full disk.
   if (!full() || OthersHaveSpace()) return absl::OkStatus();
   if (Quota::TakesRoom(kind, body)) return kv::ErrNoSpace();
-  if (kind != RequestKind::kDeleteRange || options.reserve == nullptr) return absl::OkStatus();
+  if (options.reserve == nullptr) return absl::OkStatus();
   const uint64_t free = deps_.files.FreeBytes(options.data_dir).value_or(0);
-  return CheckDeletionFits(*deps_.store.view(), body, free + options.reserve->size_bytes());
+  return CheckDeletionFits(*deps_.store.view(), kind, body, free + options.reserve->size_bytes());
 }
 
 void DiskSpace::Measure(bool with_store_files) {

@@ -170,6 +170,9 @@ class OneMemberTest(SpaceTest):
                 break
         self.fill(folder)
         self.assertIn("too full to record", self.cluster.etcdctl("del", "--prefix", "drop/", check=False).stderr)
+        parts = [{"request_delete_range": {"key": encoded(b"drop/%d" % n), "range_end": encoded(b"drop/%d" % (n + 1))}}
+                 for n in range(8)]
+        self.assertIn("too full to record", self.call(0, "kv/txn", success=parts).get("message", ""))
         for part in range(8):
             deleted = json.loads(self.cluster.etcdctl("del", "--prefix", f"drop/{part}", "-w", "json").stdout)
             self.cluster.etcdctl("compact", str(deleted["header"]["revision"]))
