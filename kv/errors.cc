@@ -72,8 +72,8 @@ absl::Status ErrDeletionTooLarge(int64_t fitting_keys) {
 }
 absl::Status ErrTxnTooLarge() {
   return absl::ResourceExhaustedError(
-      "pintle: the values that the request returns or keeps would exceed the member's memory "
-      "limit: split it, or raise --memory-limit-bytes");
+      "pintle: the request's operations, or the values that they return or keep, would exceed the "
+      "member's memory limit: split it, or raise --memory-limit-bytes");
 }
 absl::Status ErrTxnReadsTooMuch() {
   return absl::ResourceExhaustedError(

@@ -21,6 +21,11 @@ constexpr int64_t kPlanBytesPerRow = 12;
 constexpr int64_t kPlanBytesPerBareKey = 80;
 constexpr int64_t kPeakBytesPerRow = Selection::kPeakBytesPerRow;
 constexpr int64_t kRecordOverheadBytes = 50;
+// Nesting lets a transaction have 300,000 operations of a few bytes. Each is parsed up to three
+// times and has a result, and a read also has a Selection in the plan.
+constexpr int64_t kBytesPerOp = 1000;
+constexpr int64_t kBytesPerTxn = 2000;
+constexpr int64_t kPlanBytesPerRead = 600;
 
 constexpr int64_t kSampledEntries = 256;
 
@@ -142,6 +147,8 @@ class CostEstimator {
                 const TxnPuts& puts, int64_t max_walked_entries)
       : keys_(keys), leases_(leases), size_(size), puts_(puts), walk_left_(max_walked_entries) {}
 
+  // Of the operations in all branches, whichever are executed.
+  int64_t op_bytes() const { return op_bytes_; }
   bool overfills_lease() const { return overfills_lease_; }
   bool overstates_plan() const { return overstates_plan_; }
 
@@ -203,6 +210,8 @@ class CostEstimator {
   }
 
   CommandCost operator()(const TxnRequest& txn) {
+    op_bytes_ += kBytesPerTxn + kBytesPerOp * (std::ssize(txn.compares) + std::ssize(txn.success) +
+                                               std::ssize(txn.failure));
     CommandCost cost = CostOfEither(CostOfBranch(txn.success), CostOfBranch(txn.failure));
     for (const Compare& compare : txn.compares) {
       const int64_t count = compare.range.single() ? 1 : CountLive(keys_, compare.range);
@@ -231,9 +240,10 @@ class CostEstimator {
 
   static CommandCost CostOfResponse(const EntrySizes& pairs, bool keys_only) {
     const int64_t bare_bytes = pairs.count * kPlanBytesPerBareKey + pairs.key_bytes;
-    return {.peak_bytes =
-                pairs.count * kPeakBytesPerRow + 2 * (keys_only ? bare_bytes : pairs.record_bytes),
-            .plan_bytes = pairs.count * kPlanBytesPerRow + (keys_only ? bare_bytes : 0)};
+    const int64_t pair_bytes = keys_only ? bare_bytes : pairs.record_bytes;
+    return {.peak_bytes = kPlanBytesPerRead + pairs.count * kPeakBytesPerRow + 2 * pair_bytes,
+            .plan_bytes =
+                kPlanBytesPerRead + pairs.count * kPlanBytesPerRow + (keys_only ? bare_bytes : 0)};
   }
 
   CommandCost CostOfBranch(const TxnOps& ops) {
@@ -308,6 +318,7 @@ class CostEstimator {
   const StoreSize& size_;
   const TxnPuts& puts_;
   int64_t walk_left_;
+  int64_t op_bytes_ = 0;
   bool overfills_lease_ = false;
   bool overstates_plan_ = false;
 };
@@ -329,13 +340,14 @@ absl::StatusOr<int64_t> CheckCostOf(const Command& command, KeyTree::Root keys,
   for (const int64_t max_walked : {kSampledEntries, max_steps}) {
     CostEstimator estimator(keys, leases, size, puts, max_walked);
     cost = std::visit(estimator, command);
+    cost.peak_bytes += estimator.op_bytes();
     if (estimator.overfills_lease()) return ErrLeaseFull();
     // Plans share a budget, so one that counts as the whole index would keep other writes out.
     if (estimator.overstates_plan() && max_walked < max_steps) continue;
     if (cost.peak_bytes <= max_bytes && cost.steps <= max_steps) return cost.plan_bytes;
   }
   if (cost.steps > max_steps) return ErrTxnReadsTooMuch();
-  if (cost.deletion_bytes <= max_bytes) return ErrTxnTooLarge();
+  if (cost.deletion_bytes <= max_bytes || cost.deleted_keys == 0) return ErrTxnTooLarge();
   // The advice has to hold for the later parts too, when tombstones have made the index larger.
   const int64_t fitting =
       std::max<int64_t>(1, max_bytes / 2 / (cost.deletion_bytes / cost.deleted_keys));

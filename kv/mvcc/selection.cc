@@ -202,6 +202,7 @@ void Selection::Detach() {
     row.entry = nullptr;
   }
   if (rows_.size() >= kMinPackedRows) Pack();
+  rows_.shrink_to_fit();  // a sort with a limit has had room for many more
 }
 
 // A write's selection may wait long for its client. Varints take a fifth.

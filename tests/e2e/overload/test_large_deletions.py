@@ -18,6 +18,11 @@ def key(number):
     return encoded(f"k{number:07}")
 
 
+def peak_bytes(member):
+    status = pathlib.Path(f"/proc/{member.process.pid()}/status").read_text()
+    return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+
+
 class LargeDeletions(unittest.TestCase):
     def test_the_parts_that_the_error_names_fit_even_all_at_once(self):
         member = Member(temporary_directory(self.addCleanup))
@@ -39,8 +44,22 @@ class LargeDeletions(unittest.TestCase):
             return int(gateway.must("kv/deleterange", {"key": key(first), "range_end": key(first + part)})["deleted"])
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             self.assertEqual(sum(pool.map(delete, range(0, KEYS, part))), KEYS)
-        status = pathlib.Path(f"/proc/{member.process.pid()}/status").read_text()
-        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10, MEMORY_LIMIT)
+        self.assertLess(peak_bytes(member), MEMORY_LIMIT)
+
+    def test_many_sorted_ranges_in_a_write_keep_only_their_results(self):
+        member = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(member.stop)
+        member.start(f"--memory-limit-bytes={MEMORY_LIMIT}", f"--max-txn-ops={KEYS_PER_TXN}", "--unsafe-no-fsync")
+        member.gateway.must("kv/txn", {"success": [{"request_put": {"key": key(number)}} for number in range(70)]})
+        newest = {"key": key(0), "range_end": key(70), "limit": 1, "sort_order": "DESCEND", "sort_target": "MOD"}
+        reads = [{"request_range": newest}] * 15_000
+
+        def growth(ops):
+            before = peak_bytes(member)
+            member.gateway.must("kv/txn", {"success": [{"request_put": {"key": key(70)}}, *ops]})
+            return peak_bytes(member) - before
+        growth([{"request_range": {**newest, "range_end": key(1)}}] * len(reads))
+        self.assertLess(growth(reads), 2000 * len(reads))
 
     def test_events_get_another_lease_when_theirs_is_full(self):
         member = Member(temporary_directory(self.addCleanup), api=True)

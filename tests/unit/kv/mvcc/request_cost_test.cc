@@ -122,6 +122,17 @@ TEST_F(RequestCostTest, FindsLongKeysAfterManyOtherRanges) {
   EXPECT_TRUE(IsTooLargeToDelete(txn));
 }
 
+TEST_F(RequestCostTest, CountsTheOperationsOfAllBranches) {
+  TxnRequest tree;
+  for (int depth = 1; depth <= 13; ++depth) {
+    EXPECT_TRUE(Check(tree).ok());
+    const TxnOp half = Nested(tree);
+    tree = {.success = {half}, .failure = {half}};
+  }
+  EXPECT_EQ(Check(tree), ErrTxnTooLarge());
+  EXPECT_GT(store_->view()->CheckCost(Repeated(RangeOf({"a", ""}), 1000)).value(), 500'000);
+}
+
 TEST_F(RequestCostTest, APlanCountsOnlyItsOwnKeys) {
   Fill(0, 10'000);
   const RangeRequest keys{.range = Keys(0, 300), .keys_only = true};
