@@ -23,8 +23,12 @@ struct StoreSize {
   int64_t index_bytes = 0;   // in memory
   int64_t memory_limit_bytes = 0;
 
-  // A write leaves a third of the limit to caches and other requests.
-  int64_t max_write_bytes() const { return LeftOf(memory_limit_bytes / 3 * 2); }
+  // A write leaves a third of the limit to caches and other requests. Of a small limit it leaves
+  // more, since an idle member already takes about 70 MB.
+  int64_t max_write_bytes() const {
+    constexpr int64_t kMinReserveBytes = int64_t{128} << 20;
+    return LeftOf(memory_limit_bytes - std::max(memory_limit_bytes / 3, kMinReserveBytes));
+  }
   // A read is rejected only if it cannot fit, since it does no harm after a restart.
   int64_t max_read_bytes() const { return LeftOf(memory_limit_bytes); }
 

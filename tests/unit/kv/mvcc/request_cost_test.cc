@@ -199,6 +199,15 @@ TEST_F(RequestCostTest, LargeDeletionsAgreeWithTheModel) {
   }
 }
 
+TEST(StoreSize, LeavesASmallMemberWhatItNeedsWhenIdle) {
+  constexpr int64_t kMiB = 1 << 20;
+  const auto max_write = [](int64_t limit) {
+    return StoreSize{.index_bytes = 50 * kMiB, .memory_limit_bytes = limit}.max_write_bytes();
+  };
+  EXPECT_EQ(max_write(256 * kMiB), 78 * kMiB);
+  EXPECT_EQ(max_write(768 * kMiB), 462 * kMiB);
+}
+
 TEST(KeyIndexBytes, ReturnToZeroWhenAllIsDeletedAndCompacted) {
   Reclaimer reclaimer;
   KeyIndex index(reclaimer);
