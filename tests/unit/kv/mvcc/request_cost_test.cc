@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "kv/errors.h"
 #include "kv/index/key_index.h"
+#include "kv/mvcc/request_cost.h"
 #include "tests/unit/kv/model_store.h"
 #include "tests/unit/kv/store_fixture.h"
 
