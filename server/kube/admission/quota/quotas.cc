@@ -1,5 +1,7 @@
 #include "server/kube/admission/quota/quotas.h"
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -151,6 +153,29 @@ Result<Done> ChargeAll(Charge& charge, std::vector<Stored>& quotas, UsageContext
   return Done{};
 }
 
+// Reads only the names in spec.hard. A value that is not plain JSON is left to the decoder.
+bool MayLimit(std::string_view stored_quota, const Resource& resource) {
+  static const JsonProjection hard_names = [] {
+    JsonProjection projection;
+    projection.Add("spec.hard.*");
+    return projection;
+  }();
+  const std::optional<std::string> part = ProjectStored(QuotaResource(), stored_quota, hard_names);
+  if (!part || Contains(*part, "\\")) return true;
+  return std::ranges::any_of(Split(*part, '"'),
+                             [&](std::string_view name) { return MayUse(resource, name); });
+}
+
+// The namespace's quotas that can matter to the write. Decoding the others would cost the most.
+Result<std::vector<Stored>> ReadQuotasFor(const PlanContext& context, const StoreView& view) {
+  const Resource& row = QuotaResource();
+  // A quota covers a limited resource by its status or its scopes alone.
+  const bool needs_all = !context.admission->config().limited_resources.empty();
+  return ReadRange(
+      view, row, CollectionRange(row, context.info.name_space),
+      [&](std::string_view value) { return needs_all || MayLimit(value, *context.info.resource); });
+}
+
 }  // namespace
 
 const Resource& QuotaResource() {
@@ -186,8 +211,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
   if (old != nullptr) KUBE_RETURN_IF_ERROR(GuardRules(context, view, txn));
   const Resource& row = QuotaResource();
   const NeedsMark mark;
-  Result<std::vector<Stored>> quotas =
-      ReadRange(view, row, CollectionRange(row, context.info.name_space));
+  Result<std::vector<Stored>> quotas = ReadQuotasFor(context, view);
   if (!quotas.ok()) {
     if (quotas.error().awaits_key) return std::move(quotas).error();
     mark.Waive();

@@ -1,4 +1,5 @@
 // ResourceQuota: what a namespace has used is exact, whoever creates and deletes at the same time.
+#include "absl/strings/str_replace.h"
 #include "tests/unit/server/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -59,6 +60,22 @@ TEST_F(QuotaTest, RefusesWhatExceedsItAndGivesBackWhatGoes) {
   Must(200, "DELETE", std::string(kPods) + "/a");
   EXPECT_EQ(Used(), Json({{"pods", "1"}, {"requests.cpu", "400m"}}));
   Must(201, "POST", kPods, Asking("c", "600m"));
+}
+
+TEST_F(QuotaTest, IsDecodedOnlyForWritesThatItMayLimit) {
+  const std::string key = "/registry/resourcequotas/default/q";
+  Allow("q", {{"configmaps", "0"}, {"count/deployments.apps", "0"}});
+  const std::string stored = ValueAt(key);
+  // Only a full parse rejects this member.
+  PutValue(key, stored.substr(0, stored.rfind('}')) + R"(,"x":[nil]})");
+  Must(201, "POST", kPods, Pod("a"));
+  EXPECT_GE(Do("POST", kMaps, ConfigMap("a"))->status(), 500);
+  EXPECT_GE(Do("POST", kDeployments, Deployment("a"))->status(), 500);
+  // Nobody can tell what a truncated one limits.
+  PutValue(key, stored.substr(0, stored.find("\"hard\"")));
+  EXPECT_GE(Do("POST", kPods, Pod("b"))->status(), 500);
+  PutValue(key, absl::StrReplaceAll(stored, {{"configmaps", "\\u0063onfigmaps"}}));
+  Must(403, "POST", kMaps, ConfigMap("a"));
 }
 
 TEST_F(QuotaTest, WantsToKnowWhatPodsAskFor) {
