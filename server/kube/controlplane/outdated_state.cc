@@ -8,8 +8,22 @@
 #include "object/text.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
+namespace {
+
+void DropEncryptionSeries(const Encryption& encryption, const Registry& registry) {
+  if (!registry.is_complete()) return;
+  absl::flat_hash_set<std::string> names;
+  // A built-in resource is counted by its stored group, which need not be served.
+  for (const Resource& resource : AllResources()) names.insert(resource.qualified());
+  for (const Resource* resource : registry.resources()) names.insert(resource->qualified());
+  encryption.transformations().DropUnless(
+      [&](const std::string& resource) { return names.contains(resource); });
+}
+
+}  // namespace
 
 void DropOutdatedCaches(FaceContext& face) {
   face.indexes->DropOutdated([&face](const Resource& indexed) {
@@ -42,6 +56,7 @@ void DropOutdatedSeries(FaceContext& face) {
   };
   face.metrics->DropOutdated({has_resource, has_webhook, has_api_service});
   face.flow.DropOutdatedSeries();
+  if (face.options.encryption != nullptr) DropEncryptionSeries(*face.options.encryption, *registry);
 }
 
 }  // namespace pintle::server::kube

@@ -86,7 +86,8 @@ void IndexSet::DropOutdated(absl::FunctionRef<bool(const Resource&)> is_current)
     }
   }
   for (const std::shared_ptr<CollectionIndex>& index : custom) {
-    if (is_current(index->resource())) continue;
+    // A request that waits for the load would start it again, and never get a slow one finished.
+    if (index->is_loading() || is_current(index->resource())) continue;
     index->Retire();
     const base::MutexLock lock(mutex_);
     const auto found = entries_.find(NameOfIndex(index->resource()));

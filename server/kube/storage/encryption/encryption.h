@@ -68,7 +68,7 @@ class Encryption {
   explicit Encryption(EncryptionRules rules);
 
   KmsPlugins& kms() const { return *kms_; }
-  const Transformations& transformations() const { return *transformations_; }
+  Transformations& transformations() const { return *transformations_; }
   // `rules` must have been parsed with the same KmsPlugins, if it names any.
   void Replace(EncryptionRules rules);
   RulesPtr rules() const {

@@ -39,4 +39,9 @@ std::map<Transformations::Labels, uint64_t> Transformations::Read() const {
   return counts_;
 }
 
+void Transformations::DropUnless(absl::FunctionRef<bool(const std::string& resource)> exists) {
+  const base::MutexLock lock(mutex_);
+  std::erase_if(counts_, [&](const auto& each) { return !exists(each.first.resource); });
+}
+
 }  // namespace pintle::server::kube

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "base/mutex.h"
 
 namespace pintle::server::kube {
@@ -25,6 +26,8 @@ class Transformations {
   // `place`: the key in the store. `stored`: the encrypted value; empty: it failed.
   void Count(std::string_view place, bool to_storage, std::string_view stored);
   std::map<Labels, uint64_t> Read() const;
+  // Removes the series of the resources ("PLURAL.GROUP") for which `exists` is false.
+  void DropUnless(absl::FunctionRef<bool(const std::string& resource)> exists);
 
  private:
   static constexpr size_t kMaxSeries = 10'000;

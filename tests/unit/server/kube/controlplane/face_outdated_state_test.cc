@@ -2,7 +2,10 @@
 #include <random>
 
 #include "object/model/document/path.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
+#include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/encryption.h"
 #include "tests/unit/server/kube/authorization/rbac_harness.h"
 
 namespace pintle::server::kube::testing {
@@ -123,6 +126,49 @@ TEST_F(OutdatedStateTest, TheSeriesOfACrdGoWithIt) {
   Delete(kToyCrd);
   EXPECT_FALSE(MetricsHave("toys"));
   EXPECT_TRUE(MetricsHave(R"(resource="customresourcedefinitions",scope="resource")"));
+}
+
+class OutdatedEncryptionTest : public OutdatedStateTest {
+ protected:
+  void Choose(KubeOptions& options) override {
+    options.encryption = std::make_shared<Encryption>(*EncryptionRules::Parse(
+        R"({"apiVersion":"apiserver.config.k8s.io/v1","kind":"EncryptionConfiguration",
+        "resources":[{"resources":["*.*"],"providers":[{"aesgcm":{"keys":[
+        {"name":"k","secret":"MTIzNDU2Nzg5MDEyMzQ1Ng=="}]}}]}]})"));
+  }
+};
+
+TEST_F(OutdatedEncryptionTest, TheSeriesOfACrdGoWithIt) {
+  DefineToys(0);
+  CreateRedToy("a");
+  Must(201, "POST", kMaps, ConfigMap("a"), Admin());
+  const auto is_counted = [this](std::string_view resource) {
+    return MetricsHave(StrCat("transformation_operations_total{resource=", Quoted(resource)));
+  };
+  EXPECT_TRUE(is_counted("toys.example.com"));
+  Delete(kToyCrd);
+  EXPECT_FALSE(is_counted("toys.example.com"));
+  EXPECT_TRUE(is_counted("configmaps"));
+  EXPECT_TRUE(is_counted("customresourcedefinitions.apiextensions.k8s.io"));
+}
+
+TEST_F(OutdatedStateTest, AnOutdatedIndexFinishesItsLoadBeforeItIsDropped) {
+  Store store(member_, nullptr);
+  IndexSet indexes(store);
+  Resource resource = *FindResource("", "v1", "configmaps");
+  const auto crd = std::make_shared<CustomDefinition>();
+  crd->revision = 1;
+  crd->identity = "old";
+  resource.crd = crd;
+  const auto is_current = [](const Resource&) { return false; };
+  const std::shared_ptr<CollectionIndex> index = indexes.Of(resource);
+  indexes.DropOutdated(is_current);
+  EXPECT_EQ(indexes.Of(resource), index);
+  index->BlockUntil(store.view().revision());
+  EXPECT_TRUE(index->status().ok());
+  indexes.DropOutdated(is_current);
+  EXPECT_FALSE(index->status().ok());
+  EXPECT_EQ(indexes.Find(resource), nullptr);
 }
 
 TEST_F(OutdatedStateTest, TheSeriesOfAWebhookGoWithIt) {
