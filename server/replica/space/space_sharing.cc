@@ -140,12 +140,12 @@ absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put,
   int64_t bytes = kv::RoomFor(put);
   if (put.ignore_value)
     bytes += FindKey(*write.view, {std::string(put.key), ""}, /*reads_value=*/true).value_bytes;
-  const Charges& others = in_flight_;
-  const auto add = [&](const Charges::key_type& name, int64_t members) {
+  const auto add = [&](const Charges& others, const Charges::key_type& name, int64_t members) {
     return members * (others.contains(name) ? others.at(name) : 0) + (charges[name] += bytes);
   };
   for (const Budget* each = FindBudget(put.key, budgets_); each != nullptr; each = each->parent) {
-    if (each->used_bytes + add({each, ""}, 1) > each->limit_bytes) return kv::ErrNoSpace();
+    if (each->used_bytes + add(in_flight_, {each, ""}, 1) > each->limit_bytes)
+      return kv::ErrNoSpace();
   }
   const std::optional<KindKey> key = write.roots ? write.roots->Parse(put.key) : std::nullopt;
   if (!key || key->is_essential()) return absl::OkStatus();
@@ -153,7 +153,8 @@ absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put,
   const auto members = static_cast<int64_t>(deps_.cluster.list()->members.size());
   const int64_t uncounted =
       std::clamp<int64_t>(UncountedBytes(), 0, static_cast<int64_t>(deps_.proposals.bytes()));
-  const int64_t burst = members * uncounted + add({nullptr, std::string(key->kind)}, members);
+  const int64_t burst =
+      members * uncounted + add(in_flight_, {nullptr, std::string(key->kind)}, members);
   const std::shared_ptr<const SpaceRecord::State> state = deps_.record.Get();
   const auto* const block = FindBlock(*state, put.key);
   const bool fits =

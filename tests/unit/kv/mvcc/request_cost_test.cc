@@ -1,4 +1,6 @@
 // Which requests are rejected for their cost, and that the cheaper ways give the same results.
+#include "kv/mvcc/request_cost.h"
+
 #include <gmock/gmock.h>
 
 #include <random>
@@ -7,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "kv/errors.h"
 #include "kv/index/key_index.h"
-#include "kv/mvcc/request_cost.h"
 #include "tests/unit/kv/model_store.h"
 #include "tests/unit/kv/store_fixture.h"
 
