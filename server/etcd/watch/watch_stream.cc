@@ -29,6 +29,7 @@ constexpr absl::Duration kMinProgressInterval = absl::Milliseconds(100);
 constexpr absl::Duration kRereadInterval = absl::Milliseconds(500);
 constexpr int kMaxRereads = 20;
 constexpr size_t kWatchBytes = 64;
+constexpr size_t kWatchStreamBytes = 4096;
 
 // The stream and the hub each keep the range twice.
 size_t FeedBytesOf(const kv::KeyRange& range) {
@@ -102,7 +103,7 @@ void WatchStream::Close() {
 void WatchStream::CountWatches() {
   const auto count = static_cast<int64_t>(watches_.size());
   if (client_ != nullptr) client_->AddWatches(count - std::exchange(counted_watches_, count));
-  memory_.Set(watches_.size() * kWatchBytes);
+  memory_.Set(watches_.empty() ? 0 : kWatchStreamBytes + watches_.size() * kWatchBytes);
 }
 
 void WatchStream::Receive(std::string_view bytes) {
@@ -177,13 +178,16 @@ std::string_view WatchStream::Refusal(const etcdserverpb::WatchCreateRequest& re
   return HasMemoryFor(range) ? std::string_view() : kReasonNoWatchMemory;
 }
 
-// A stream's first watches always pass: without authentication, the programs of a host are one
-// client, and kube-apiserver has a stream for each watch.
+// A stream's first watches may exceed the client's share: without authentication, the programs of a
+// host are one client, and kube-apiserver has a stream for each watch. Since a client can open any
+// number of streams, they leave an eighth of all watch memory to other clients.
 bool WatchStream::HasMemoryFor(const kv::KeyRange& range) const {
   constexpr size_t kFewWatches = 4, kSmallFeedBytes = 2048;
   const size_t bytes = FeedBytesOf(range);
-  return (watches_.size() < kFewWatches && bytes <= kSmallFeedBytes) ||
-         memory_.budget().Fits(bytes);
+  if (memory_.budget().Fits(bytes)) return true;
+  if (watches_.size() >= kFewWatches || bytes > kSmallFeedBytes) return false;
+  const net::Budget& total = memory_.account()->parent->work;
+  return !memory_.budget().over_share() || total.Fits(static_cast<size_t>(total.limit()) / 8);
 }
 
 int64_t WatchStream::PickId() {

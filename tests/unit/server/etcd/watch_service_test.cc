@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <random>
@@ -143,7 +144,21 @@ TEST(WatchServiceTest, AClientsStreamsShareItsPartOfTheMemory) {
   for (int id = 0; id < share; ++id)
     first.Send("cancel_request { watch_id: " + std::to_string(id) + " }");
   EXPECT_THAT(first.Take(), SizeIs(share));
-  EXPECT_NEAR(create_until_refused(third, "c"), share - 4, 1);
+  EXPECT_NEAR(create_until_refused(third, "c"), share - 7, 2);
+}
+
+TEST(WatchServiceTest, ManyStreamsWithOneWatchEachStayWithinTheMemory) {
+  Harness harness({.watch_memory_bytes = size_t{4} << 20});
+  std::deque<StreamClient> streams;
+  const auto opens_another = [&] {
+    StreamClient& stream = streams.emplace_back(harness, kWatch);
+    stream.Send("create_request { key: \"a\" }");
+    return stream.Take().at(0) != Refused(1, std::string(kReasonNoWatchMemory));
+  };
+  while (opens_another()) ASSERT_LT(streams.size(), 800U);
+  EXPECT_GT(streams.size(), 700U);  // the client's share alone holds 640
+  streams.front().Send("cancel_request { watch_id: 0 }");
+  EXPECT_TRUE(opens_another());
 }
 
 TEST(WatchServiceTest, EmptyKeyIsTheFirst) {
