@@ -46,7 +46,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   // Takes over one connection of `bound`, which aborts the request if `user` holds too many.
   void CountFor(std::shared_ptr<net::ConnectionBound> bound, std::string_view user) {
     slot_.emplace(std::move(bound), "relay", exchange().executor().loop(),
-                  Weak(&RelayedRequest::Abort));
+                  Weak(&RelayedRequest::Evict));
     slot_->Identify(user);
   }
 
@@ -190,6 +190,13 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
 
   void Abort() { net::GuardedExecutor::AbortRequest(exchange().executor()); }
 
+  // A new connection needs the descriptor now, so this waits for neither the backend nor the
+  // client.
+  void Evict() {
+    if (std::exchange(state_, State::kEnded) != State::kEnded) Abort();
+    Release();
+  }
+
   void Fail(const StatusError& error) {
     state_ = State::kEnded;
     reply_.SendError(error);
@@ -201,6 +208,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     exchange().executor().Post([self = shared_from_this()] {
       self->flush_timer_.reset();
       self->stream_.reset();
+      self->slot_.reset();
     });
   }
 
