@@ -46,6 +46,9 @@ constexpr size_t kMaxArrivingSmallBytes = 128 << 10;
 constexpr size_t kLargeAnswerBytes = Room::kSmallAnswerBytes + 1;  // or more
 // A stream that is rejected with a status keeps its head until the client reads that status.
 constexpr size_t kMaxRejectedHeadBytes = size_t{1} << 20;
+// Thousands of connections could each take kMaxHeadBytesWhenFull. Above this multiple of the
+// budget, a connection gets only as much as one that is over its share.
+constexpr int64_t kMaxHeadOverdraft = 4;
 constexpr absl::Duration kLargeHeadTimeout = absl::Seconds(10);
 
 constexpr size_t kUsualFields = 8;  // of a request; a gRPC client sends half as many
@@ -347,7 +350,9 @@ void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Htt
   const size_t bytes = kStreamBytes + request->memory_bytes();
   size_t limit = backlog_.heads.full() ? kMaxHeadBytesWhenFull : kMaxHeadBytes;
   size_t rejected = kMaxRejectedHeadBytes;
-  if (backlog_.heads.is_over_share()) limit = rejected = BacklogPart::kShareBytes / 2;
+  const Budget& budget = backlog_.account()->heads;
+  if (budget.over_share() || budget.used() / kMaxHeadOverdraft > budget.limit())
+    limit = rejected = BacklogPart::kShareBytes / 2;
   if (connection_.stream_count() > options_.max_concurrent_streams ||
       !backlog_.heads.MayGrow(0, bytes) || head_bytes_ + bytes > limit + rejected) {
     return stream.Reset(Http2Error::kRefusedStream);
