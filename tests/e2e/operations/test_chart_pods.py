@@ -227,9 +227,11 @@ class Restores(ChartTest):
         release.wait_for_log(1, "waiting for store-0 to agree")
         release.pods[0].child.send_signal(signal.SIGCONT)
         wait_for("the disagreement", lambda: any("would restore" in pod.log() for pod in release.pods.values()))
-        wait_for("the restore", lambda: all("put the restored data in place" in pod.log() for pod in release.pods.values()))
-        wait_for("a quorum", lambda: is_ready(url(0)))
-        self.assertEqual(Gateway(url(0)).get("k"), b"later.db")
+        # Two pods that have restored are a quorum, which the third then joins instead of restoring.
+        wait_for("the restore", lambda: sum("put the restored data in place" in pod.log() for pod in release.pods.values()) >= 2)
+        for i in range(3):
+            wait_for(f"store-{i} to serve", lambda i=i: is_ready(url(i)))
+            self.assertEqual(Gateway(url(i)).get("k"), b"later.db")
 
     def test_an_automatic_restore_needs_the_archives_keyring(self):
         release, values = self.release, {"replicas": 1, "archive": {"url": str(self.archive)}, "restore": {"automatic": True}}
