@@ -165,21 +165,23 @@ std::string CorruptionAdvice(const Survey& survey) {
 
 // True: it has named a kind. A member that has just started does not know which has grown.
 bool DiagnoseGrowth(const MemberReport& report, Findings& found) {
-  constexpr char kAdvice[] =
-      "Stop the client that writes them, which `pintle top` shows, and delete those that you do "
-      "not need, or raise quota-backend-bytes.";
   if (report.details() == nullptr || report.facts->quota_bytes == 0) return false;
   const replica::SpaceReport& space = report.details()->space;
-  const std::string usage = absl::StrCat("the store has used ",
-                                         100 * report.facts->used_bytes / report.facts->quota_bytes,
-                                         "% of its quota, and ");
-  for (const std::string& kind : space.blocked)
-    found.push_back(Problem(kinds::kKindBlocked, usage + kind + " may not grow", kAdvice, {kind}));
-  const std::string& fastest = space.fastest_growing;
-  if (!space.blocked.empty() || fastest.empty()) return !space.blocked.empty();
-  found.push_back(
-      Warning(kinds::kKindGrowing, usage + fastest + " have grown most", kAdvice, {fastest}));
-  return true;
+  const uint64_t percent = 100 * report.facts->used_bytes / report.facts->quota_bytes;
+  const auto add = [&](auto make, FindingKind kind, const std::string& name, const char* verb) {
+    const std::string text =
+        absl::StrCat("the store has used ", percent, "% of its quota, and ", name, verb);
+    found.push_back(make(kind, text, "", {name}));
+    AdviseCompaction(
+        "Stop the client that writes them, which `pintle top` shows, then delete those that you do "
+        "not need and compact",
+        found.back());
+  };
+  for (const std::string& name : space.blocked)
+    add(Problem, kinds::kKindBlocked, name, " may not grow");
+  if (space.blocked.empty() && !space.fastest_growing.empty())
+    add(Warning, kinds::kKindGrowing, space.fastest_growing, " have grown most");
+  return !space.blocked.empty() || !space.fastest_growing.empty();
 }
 
 void DiagnoseBudgets(const Survey& survey, Findings& found) {

@@ -86,7 +86,8 @@ class TopTest(unittest.TestCase):
 
 class Incidents(TopTest):
     def setUp(self):
-        self.start(secure=True, extra=["--quota-backend-bytes=30000000"], environment=lambda i: {
+        flags = ["--quota-backend-bytes=30000000", "--api-etcd-compaction-interval=0"]  # or the history is compacted early
+        self.start(secure=True, extra=flags, environment=lambda i: {
             **os.environ, "LD_PRELOAD": f"{BUILD}/libe2e_hanging_disk.so", "PINTLE_DISK_IS_SLOW": f"{self.directory}/slow-{i}",
             "PINTLE_DISK_HANGS": f"{self.directory}/hangs-{i}"})
         self.admin = self.cluster.api()
@@ -118,7 +119,8 @@ class Incidents(TopTest):
         key = "/registry/configmaps/default/hot"
         self.screen_shows(rf"(?s)MOST WRITTEN KEYS\n[^\n]*{key}\n.*LARGEST KEYS\n\d+ B +25 MB +\d+ +{key}\n")
         self.screen_shows(r"BUSIEST CLIENTS.*\noperator .*PATCH .*hot\n")
-        self.status_shows(rf"over 80% of its quota; 25 MB of the store is history, with 25 MB in \d+ versions of {key}\n"
+        self.status_shows(r"8\d% of its quota, and configmaps in the namespace default have grown most; "
+                          rf"25 MB of the store is history, with 25 MB in \d+ versions of {key}\n"
                           r" +Stop the client that rewrites that key")
         store = self.top()["store"]
         self.assertEqual([store[table][0]["name"] for table in ("largestPrefixes", "largestNamespaces")],
