@@ -171,8 +171,10 @@ class LoneClock(TimesTest):
         after = self.write()
         self.settle()
         self.assert_exact(before[:-1] + after)
+        # The step's size is measured from two stamps, so a corrected time may be a little late. The next write is 11 ms away.
+        rounding = datetime.timedelta(milliseconds=5)
         for moment, revision in during[:-1]:
-            self.assertIn(revision, self.candidates(moment))
+            self.assertIn(revision, self.candidates((datetime.datetime.fromisoformat(moment) + rounding).isoformat()))
 
     def test_a_role_that_was_added_during_a_step_is_not_guessed(self) -> None:
         self.start_with_clocks(0)
