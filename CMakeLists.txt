@@ -1,7 +1,7 @@
 # Pintle: a library per top-level directory, named pintle_<directory> (base, object and server have more); no globbing, so that the listing is the truth.
 # tests/tidy checks the includes (ARCHITECTURE.md, "Source layout and include rules").
 cmake_minimum_required(VERSION 3.25)
-project(pintle VERSION 1.2.0 LANGUAGES C CXX)
+project(pintle VERSION 1.3.0 LANGUAGES C CXX)
 
 option(PINTLE_TESTS "Build the tests" ON)
 option(PINTLE_BENCH "Build pintle-bench and, with PINTLE_TESTS, the google-benchmark programs" ON)
