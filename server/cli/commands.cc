@@ -64,7 +64,9 @@ constexpr Command kCommands[] = {
     {"member move", MemberMoveCommand, kMembership | kMayBeStopped,
      "Give this machine's member another address or name", "10.0.1.1"},
     {"member recover", MemberRecoverCommand, kMembership | kMayBeStopped | kMayLoseData,
-     "After quorum loss, continue with this machine's member alone", "--dry-run"},
+     "After quorum loss, continue with this machine's member alone", "--dry-run",
+     "Writes that only the other members have are lost. If they can come back, start them "
+     "instead."},
     {"member resume", MemberResumeCommand, kMembership | kMayBeStopped,
      "After two timelines have met, choose that of this machine's member", "--dry-run"},
     {"member start-empty", MemberStartEmptyCommand, kMembership | kMayBeStopped,
@@ -114,7 +116,10 @@ constexpr Command kCommands[] = {
     {"snapshot restore", SnapshotRestoreCommand,
      kOnFiles | kMakesChanges | kBadInputFails | kMayLoseData,
      "Replace the data of this machine's member with a backup, or from an archive",
-     "backup.db\n--at latest\nbackup.db --data-dir restored"},
+     "backup.db\n--at latest\nbackup.db --data-dir restored",
+     "Stop all members first. Restore one with --alone, and run `pintle member add` on the "
+     "others.\n"
+     "To restore each member instead, give all the same file or revision: an age would differ."},
     {"archive", nullptr, 0, "List, verify, export or serve the archive of all writes", "",
      "A member keeps it with --archive. `pintle snapshot restore` restores it."},
     {"archive list", ArchiveListCommand, kFindsMember,
@@ -135,8 +140,9 @@ constexpr Command kCommands[] = {
     {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges | kMayLoseData,
      "Reverse a command or a user's changes, or bring back deleted objects or keys",
      "3f9a1c2e\nnamespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
-     "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
-     "interruption. KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
+     "It prints its plan first, and can be repeated after an interruption. It keeps other writes,\n"
+     "except that --at with --overwrite replaces whole objects, and so all their later changes.\n"
+     "KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
     {"salvage", SalvageCommand, kOnFiles | kMayLoseData,
      "Write a backup of a stopped member whose files are damaged", "new.db --from last-night.db",
      "It takes unreadable records from the member's archive and from --from, and lists what stays\n"

@@ -291,8 +291,7 @@ std::vector<Flag> OwnFlags() {
        ArchiveText(&ArchiveConfig::credentials_file)},
       {"keyring", "",
        "The cluster's keyring file, from 'pintle cluster create' or 'pintle certs'. It replaces "
-       "the "
-       "flags for URLs, members and TLS.",
+       "the flags for URLs, members and TLS, and turns the Kubernetes API on (see --api-enabled).",
        false, Text(&Config::keyring)},
       {"tls-san", "",
        "Further host names and addresses for the certificates that the member makes from its "
