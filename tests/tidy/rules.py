@@ -1,6 +1,7 @@
 """The repository's rules, each a function from a file to a list of complaints. tidy.py runs them; tidy_test.py shows
 that each of them can fail."""
 
+import posixpath
 import re
 
 from python_rules import check_python
@@ -373,25 +374,37 @@ def check_kube_seams(path, text):
     return out
 
 
-def check_links(path, text, exists):
-    """Relative links in Markdown lead somewhere."""
-    if not path.endswith(".md"):
-        return []
-    folder = path.rsplit("/", 1)[0] + "/" if "/" in path else ""
+def anchors(text):
+    """Those of a Markdown file's headings, as GitHub derives them."""
+    headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^ *```.*?^ *```", "", text), re.M)
+    return {re.sub(r"[^\w -]", "", re.sub(r"\]\(.*?\)", "", heading)).lower().replace(" ", "-") for heading in headings}
+
+
+def links(path, text):
+    """(file, anchor) of every relative link in a Markdown file."""
+    found = re.findall(r"\]\(([^)#\s:]*)(?:#([^)]*))?\)", text) if path.endswith(".md") else []
+    return [(posixpath.normpath(posixpath.join(posixpath.dirname(path), target)) if target else path, anchor)
+            for target, anchor in found]
+
+
+def check_links(path, text, exists, read):
+    """Relative links in Markdown lead to a file, and to a heading in it."""
     out = []
-    for target in re.findall(r"\]\(([^)#\s]+)(?:#[^)]*)?\)", text):
-        if "://" in target or target.startswith("mailto:"):
-            continue
-        parts = []
-        for piece in (folder + target).split("/"):
-            if piece == "..":
-                parts = parts[:-1]
-            elif piece not in ("", "."):
-                parts.append(piece)
-        if not exists("/".join(parts)):
+    for target, anchor in links(path, text):
+        if not exists(target):
             out.append(f"{path}: link to {target}, which is not there")
+        elif anchor and target.endswith(".md") and anchor not in anchors(read(target)):
+            out.append(f"{path}: link to {target}#{anchor}, which is no heading there")
     return out
 
 
+def check_manual(path, text):
+    """An operator never needs a design record. Only the manual's index names them."""
+    if not re.fullmatch(r"docs/[a-z0-9-]+\.md", path):
+        return []
+    return [f"{path}: link to the design record {target}: state the fact in the manual"
+            for target, _ in links(path, text) if target.startswith("docs/decisions/")]
+
+
 RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams, check_wall_clock, check_readers, check_python]
+         check_kube_seams, check_wall_clock, check_readers, check_python, check_manual]

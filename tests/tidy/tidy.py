@@ -55,7 +55,7 @@ def main():
         for rule in rules.RULES:
             complaints += rule(path, text)
         complaints += option_rules.check_fixture_options(path, text, table, flags)
-        complaints += rules.check_links(path, text, lambda p: os.path.exists(os.path.join(ROOT, p)))
+        complaints += rules.check_links(path, text, lambda p: os.path.exists(os.path.join(ROOT, p)), read)
     for module in MODULES:
         if not os.path.exists(os.path.join(ROOT, module, "README.md")):
             complaints.append(f"{module}/README.md is missing: every folder says what it is for")

@@ -136,8 +136,19 @@ class RulesCanFail(unittest.TestCase):
         self.passes(rule, "tests/e2e/api/test_events.py", '"--api-event-ttl=1s"')
 
     def test_links(self):
-        self.assertTrue(rules.check_links("docs/a.md", "[x](../nowhere.md)", lambda p: False))
-        self.assertEqual(rules.check_links("docs/a.md", "[x](../README.md#top)", lambda p: p == "README.md"), [])
+        files = {"README.md": "# The `top` command's rows\n```sh\n# On m1\n```\n", "docs/a.md": "## Here\n"}
+
+        def rule(path, text):
+            return rules.check_links(path, text, files.__contains__, files.get)
+        for link in ("../nowhere.md", "../README.md#top", "../README.md#on-m1", "#elsewhere"):
+            self.fails(rule, "docs/a.md", f"[x]({link})")
+        for link in ("../README.md", "../README.md#the-top-commands-rows", "#here", "https://example.com/a.md#b"):
+            self.passes(rule, "docs/a.md", f"[x]({link})")
+
+    def test_manual(self):
+        self.fails(rules.check_manual, "docs/undo.md", "[why](decisions/0042-undo.md#order)")
+        self.passes(rules.check_manual, "docs/README.md", "[decisions](decisions/README.md)")
+        self.passes(rules.check_manual, "docs/formats/wal.md", "[why](../decisions/0025-disk-writes.md)")
 
 
 if __name__ == "__main__":
