@@ -1,5 +1,5 @@
 #!/usr/bin/env -S sh -c 'exec "${0%/*}/../../python" "$0" "$@"'
-"""What docs/install.md promises, on a bare Debian with systemd as its first process: its commands are run as written.
+"""What docs/install.md and etcd-tls.md promise, on a bare Debian with systemd as its first process: their commands are run.
 
 PINTLE_BUILD names the build that is packaged (default: build/release). Needs root and a package source; ends 77 without.
 The methods are steps, and run in the order of their names.
@@ -136,23 +136,30 @@ class PackageTest(unittest.TestCase):
         self.assertIn("status\t", self.machine.run("fish -c 'complete -C \"pintle snapshot sta\"'"))
         self.assertIn("pintle snapshot status", self.machine.run(f"timeout {DEADLINE} zsh -c {shlex.quote(ZSH)}"))
 
-    def test_05_three_members(self) -> None:
-        first, = guide.blocks("install.md", "Three members", "yaml")
-        addresses = {f"m{i}": f"10.0.0.{i}" for i in (1, 2, 3)}
+    def test_05_three_members_with_tls(self) -> None:
+        """docs/etcd-tls.md on one machine. `run` instead of `shell`, so that etcdctl's variables do not reach later steps."""
+        page = "etcd-tls.md"
+        create, install, check = guide.blocks(page)
+        first, = guide.blocks(page, "Configure the members", "yaml")
+        self.machine.run("apt-get install --no-install-recommends openssl", network=True)
+        self.machine.run(create + install)
+        its_own, initial_cluster, shared = first.partition("initial-cluster:")
         units = []
-        for name, address in addresses.items():
-            its_own, cluster = first.split("initial-cluster:")
-            own = its_own.replace("10.0.0.1", address).replace("name: m1", "name: " + name) + "initial-cluster:" + cluster
-            own = own.replace("/var/lib/pintle", "/var/lib/pintle/" + name)
-            self.machine.write(f"/etc/pintle/{name}.yaml", own.replace(",http://127.0.0.1:2379", ""))  # one machine has it once
+        for name, address in {f"m{i}": f"10.0.0.{i}" for i in (1, 2, 3)}.items():
+            own = its_own.replace("10.0.0.1", address).replace("name: m1", "name: " + name)
+            self.machine.write(f"/etc/pintle/{name}.yaml",
+                               own + initial_cluster + shared.replace("/var/lib/pintle", "/var/lib/pintle/" + name))
             units.append(f"systemd-run --no-block --unit {name} --property Type=notify --property User=pintle "
                          f"pintle --config-file /etc/pintle/{name}.yaml")
             self.machine.add_address(address)
         self.machine.run("\n".join(units))
         wait_for("three members", lambda: self.machine.run("systemctl is-active m1 m2 m3", check=False).split() == ["active"] * 3)
-        self.machine.run("etcdctl --endpoints http://10.0.0.1:2379 put three members")
-        self.assertEqual(self.get("three", "--endpoints http://10.0.0.3:2379"), "members")
-        self.machine.run("systemctl stop m1 m2 m3; rm -r /var/lib/pintle/m? /etc/pintle/m?.yaml")
+        self.assertEqual(self.machine.run(check).count(" is healthy"), 3)
+        anonymous = "--endpoints https://10.0.0.3:2379 --cacert ca.crt"
+        self.assertEqual(self.get("greeting", anonymous, "--cert client.crt --key client.key"), "hello")
+        self.machine.run(f"! etcdctl {anonymous} --command-timeout 1s get greeting")
+        self.machine.run("systemctl stop m1 m2 m3; rm -r /var/lib/pintle/m? /etc/pintle/{m?.yaml,ca.crt,member.*}\n"
+                         "rm {ca,member,client}.{crt,key}")
 
     def test_06_upgrade(self) -> None:
         version, before = self.version() + ".later", self.show("MainPID")
@@ -211,7 +218,7 @@ class PackageTest(unittest.TestCase):
         self.assertRegex(image, rf"^localhost/pintle/etcd:3\.\d+\.\d+-pintle\.{re.escape(self.release)}$")
         with open(os.path.join(ROOT, "deploy", "chart", "Chart.yaml"), encoding="utf-8") as file:
             self.assertIn(f"\nversion: {self.release}\nappVersion: {image.split(':')[1]} ", file.read())
-        self.assertIn(image, guide.read("containers.md"))
+        self.assertIn(image, guide.read("install.md"))
         with open(os.path.join(HERE, "etcd.yaml"), encoding="utf-8") as file:
             manifest = file.read()
         command = re.findall(r"^    - (etcd|--\S+)$", manifest, re.M)

@@ -65,9 +65,9 @@ std::string ApiServerFlagsAsMarkdown() {
 
 TEST(ApiServerFlags, TheManualHasTheTable) {
   std::ostringstream manual;
-  manual << std::ifstream(PINTLE_SOURCE_DIR "/docs/from-kube-apiserver.md").rdbuf();
+  manual << std::ifstream(PINTLE_SOURCE_DIR "/server/config/README.md").rdbuf();
   EXPECT_TRUE(manual.str().find(ApiServerFlagsAsMarkdown()) != std::string::npos)
-      << "docs/from-kube-apiserver.md must contain:\n"
+      << "server/config/README.md must contain:\n"
       << ApiServerFlagsAsMarkdown();
 }
 
