@@ -157,7 +157,7 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(self.machine.run(check).count(" is healthy"), 3)
         anonymous = "--endpoints https://10.0.0.3:2379 --cacert ca.crt"
         self.assertEqual(self.get("greeting", anonymous, "--cert client.crt --key client.key"), "hello")
-        self.machine.run(f"! etcdctl {anonymous} --command-timeout 1s get greeting")
+        self.machine.run(f"! etcdctl {anonymous} get greeting")
         self.machine.run("systemctl stop m1 m2 m3; rm -r /var/lib/pintle/m? /etc/pintle/{m?.yaml,ca.crt,member.*}\n"
                          "rm {ca,member,client}.{crt,key}")
 
