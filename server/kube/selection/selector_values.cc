@@ -17,7 +17,14 @@ constexpr std::string_view kNamePath = "metadata.name";
 constexpr std::string_view kNamespacePath = "metadata.namespace";
 constexpr char kFieldMark = '=';
 
-std::string_view TakePacked(std::string_view& packed) {
+inline std::string_view TakePacked(std::string_view& packed) {
+  // Find passes two dozen short texts before it reaches a pod's labels. A reader for each would
+  // take a sixth of a list's time.
+  if (const auto length = static_cast<uint8_t>(packed.front()); length < 0x80) {
+    const std::string_view text(packed.data() + 1, length);
+    packed.remove_prefix(1 + text.size());
+    return text;
+  }
   base::ByteReader reader(packed);
   std::string_view text;
   reader.TakeDelimited(text);
