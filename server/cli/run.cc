@@ -4,6 +4,7 @@
 #include <csignal>
 #include <iostream>
 
+#include "absl/strings/strip.h"
 #include "base/advice.h"
 #include "base/architecture.h"
 #include "base/status_macros.h"
@@ -35,7 +36,8 @@ std::string VersionText() {
 
 std::string ErrorLines(const absl::Status& status) {
   const std::string advice = base::AdviceOf(status);
-  return WithoutControls(std::string(status.message()) + "\n" +
+  // A member's own errors begin with the name that the caller prints too.
+  return WithoutControls(std::string(absl::StripPrefix(status.message(), "pintle: ")) + "\n" +
                          (advice.empty() ? "" : advice + "\n"));
 }
 

@@ -113,7 +113,7 @@ std::string ArchiveSummary(const Survey& survey) {
   const Details* const best = survey.BestArchive();
   if (best == nullptr) return "none";
   const archive::Report& report = *best->archive;
-  if (!report.oldest || !report.newest) return "nothing can be restored yet";
+  if (!report.oldest || !report.newest) return "no member knows yet what can be restored";
   const size_t gaps = report.gaps.size();
   return absl::StrCat(
       "restorable from ", replica::UtcText(report.oldest->time), " to ",
