@@ -1,5 +1,5 @@
 // Every flag of kube-apiserver, and a few that older installers still pass, with what becomes
-// of it. The translator, envtest's --help and the table in docs/from-kube-apiserver.md all come
+// of it. The translator, envtest's --help and the table in server/config/README.md all come
 // from here.
 #pragma once
 

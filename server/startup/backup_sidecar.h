@@ -1,7 +1,8 @@
 // Finds Gardener's etcd-backup-restore, which takes a data directory without etcd's files for
-// corrupt, and deletes it (docs/from-etcd.md). It usually runs in another container, and gets the
-// directory from a flag, a file or a default. So what counts is whether it can reach the directory
-// at all, by any path. A process that /proc does not show is not found. Blocks; any thread.
+// corrupt, and deletes it (docs/distributions.md). It usually runs in another container, and gets
+// the directory from a flag, a file or a default. So what counts is whether it can reach the
+// directory at all, by any path. A process that /proc does not show is not found. Blocks; any
+// thread.
 #pragma once
 
 #include <sys/types.h>

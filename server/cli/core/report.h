@@ -1,4 +1,4 @@
-// The report: the one JSON object that a command prints with --json (docs/automation.md).
+// The report: the one JSON object that a command prints with --json (docs/formats/json-output.md).
 //
 // It is process-wide, since a command may run several plans. `Execute` adds the steps and sets
 // "changed", `Say` and `Warn` add their lines, and run.cc prints it once, with the error if there

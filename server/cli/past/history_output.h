@@ -9,7 +9,7 @@
 namespace pintle::server::cli {
 
 std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values);
-// docs/undo.md describes its fields.
+// docs/formats/json-output.md describes its fields.
 nlohmann::json HistoryJson(const History& history, const ObjectKeys& keys);
 nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys);
 

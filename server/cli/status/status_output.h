@@ -16,7 +16,7 @@ struct StatusReport {
 };
 
 std::string StatusTable(const StatusReport& report);
-// Unknown values are null. docs/operations.md lists the fields.
+// Unknown values are null. docs/formats/json-output.md lists the fields.
 nlohmann::json StatusJson(const StatusReport& report);
 
 }  // namespace pintle::server::cli

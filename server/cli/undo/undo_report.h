@@ -55,7 +55,7 @@ class UndoReport {
   void PrintPlan() const;
   // The last line, after a run without an error.
   std::string Summary(const std::string& after_writes) const;
-  // docs/undo.md describes the fields. `error`: of the whole command.
+  // docs/formats/json-output.md describes the fields. `error`: of the whole command.
   void AddToReport(const absl::Status& error) const;
 
   std::string heading;
