@@ -207,6 +207,9 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
     const std::string ip = StringAt(ingress[i], {"ip"});
     if (ip.empty() && ingress[i].contains("ipMode"))
       AddForbidden(errors, at + ".ipMode", "may not be specified when `ip` is not set");
+    // The default is missing if the request has named another type than the stored one.
+    if (!ip.empty() && !ingress[i].contains("ipMode"))
+      AddRequired(errors, at + ".ipMode", "must be specified when `ip` is set");
   }
 }
 

@@ -58,6 +58,18 @@ TEST_F(FaceTest, LocalLoadBalancersHaveAHealthPort) {
   EXPECT_FALSE(bare["spec"]["ports"][0].contains("nodePort"));
 }
 
+TEST_F(FaceTest, ALoadBalancersAddressHasAMode) {
+  Must(201, "POST", kServices, Service("a", {{"type", "LoadBalancer"}}));
+  const std::string status = std::string(kServices) + "/a/status";
+  Json patch = Json::parse(R"({"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.8"}]}}})");
+  EXPECT_EQ(Patch(200, status, "merge", patch)["status"]["loadBalancer"]["ingress"][0]["ipMode"],
+            "VIP");
+  // The request's type decides the default, although a write to the status does not change it.
+  patch["spec"]["type"] = "ClusterIP";
+  EXPECT_THAT(MessageOf(Patch(422, status, "merge", patch)),
+              HasSubstr("ipMode: Required value: must be specified when `ip` is set"));
+}
+
 TEST_F(FaceTest, AnyNumberOfServicesAtOnce) {
   Must(200, "GET", "/readyz");
   constexpr int kServicesAtOnce = 60;
