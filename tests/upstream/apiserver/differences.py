@@ -75,7 +75,8 @@ KNOWN_IN_SEQUENCES = {
     "and since 1.35 those of its spec in other versions.":
         lambda write, difference: write.kind in ("Thing", "Widget") and write.subresource == "status"
         and (difference.aspect in ("owners", "managers") or "Apply failed with" in difference.message)
-        and re.search("[:.](metadata|spec)" if write.crosses_versions else "[:.]metadata", str(difference)),
+        # If upstream has lost all managers, the difference names no field.
+        and re.search("[:.](metadata|spec)|^managers" if write.crosses_versions else "[:.]metadata", str(difference)),
     "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and some atomic lists.":
         lambda write, difference: re.search(r"\[\]|\{\}|None", str(write.body)) and (
             write.kind == "NetworkPolicy" and (difference.path == ".metadata.generation" or difference.aspect == "owners")
@@ -175,6 +176,9 @@ KNOWN_IN_DRY_RUNS = {
         lambda kind, write, difference: kind == "Gadget" and (
             (difference.aspect, difference.upstream) == ("identity", ("managedFields", False))
             or statuses(difference)[0] == 500 and "field not declared in schema" in difference.message),
+    "Upstream bug: for a Namespace alone, orphanDependents: false means foreground deletion.":
+        lambda kind, write, difference: (kind, write.verb) == ("Namespace", "delete") and "orphanDependents" in write.body
+        and difference.path.startswith(".metadata.finalizers"),
     "Each server issues tokens of its own.":
         lambda kind, write, difference: write.subresource == "token" and re.search("token|audiences", difference.path),
     "A review or a token request is not stored, and Pintle's response has no managedFields or creationTimestamp.":
