@@ -18,7 +18,8 @@ add_subdirectory(etcd)
 add_subdirectory(admin)
 pintle_library(pintle_etcd
   DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json absl::btree absl::node_hash_map
-  PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
+  PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER
+    PkgConfig::RE2)
 
 # The archive of all writes.
 add_subdirectory(archive)

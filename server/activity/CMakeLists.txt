@@ -6,4 +6,5 @@ pintle_sources(pintle_etcd
   COLD
     activity.cc
     member_report.cc
+    printable.cc
     slow_requests.cc)

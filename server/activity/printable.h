@@ -1,4 +1,6 @@
-// Printable: a client's bytes as plain ASCII, which is safe in a terminal, a log and the web UI.
+// A client's bytes as text that is safe in a terminal, a log and the web UI. Visible characters of
+// every script stay. Invalid UTF-8, and characters that are invisible, control a terminal or
+// override the direction of text, appear as \xNN for each byte. Pure functions.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +12,14 @@ namespace pintle::server::activity {
 // Names and keys are cut here, wherever they are kept.
 inline constexpr size_t kMaxNameBytes = 200;
 
-// Backticks are escaped too, since they mark commands in a finding.
-inline std::string Printable(std::string_view bytes) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes.substr(0, kMaxNameBytes)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= ' ' && byte <= '~' && c != '\\' && c != '`') {
-      text.push_back(c);
-    } else {
-      text.append({'\\', 'x', kHex[byte >> 4], kHex[byte & 15]});
-    }
-  }
-  return bytes.size() >= kMaxNameBytes ? text + "..." : text;
-}
+// For a name or a key. One that reaches kMaxNameBytes ends with a whole character and "...".
+// Backslashes are escaped too, and so are backticks, since they mark commands in a finding.
+std::string Printable(std::string_view bytes);
+
+// The same for a text that was published or stored with C's escapes. It is not cut.
+std::string PrintableFromEscaped(const std::string& escaped);
+
+// For a text that another process has composed. It leaves the results of Printable unchanged.
+std::string PrintableMessage(std::string_view text);
 
 }  // namespace pintle::server::activity

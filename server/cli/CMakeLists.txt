@@ -25,6 +25,7 @@ pintle_sources(pintle_server
     command/context.cc
     commands.cc
     controllers/controllers_command.cc
+    core/columns.cc
     core/plan.cc
     core/report.cc
     core/terminal.cc

@@ -1,9 +1,9 @@
 #include "server/health/damage.h"
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "server/activity/printable.h"
 
 namespace pintle::server::health {
 namespace {
@@ -59,11 +59,8 @@ std::optional<Finding> DiagnoseDamage(const Survey& survey, const MemberReport& 
   Finding finding = Problem(kinds::kStoreDamaged, DamageText(report.label(), damage),
                             DamageAdvice(survey, damage), report.subject());
   if (note.empty()) finding.advice += " As root on its machine, `pintle status` lists the keys.";
-  for (const auto line : absl::StrSplit(note, '\n', absl::SkipEmpty())) {
-    finding.text += "\n    ";
-    for (const char c : line)
-      finding.text += absl::ascii_isprint(static_cast<unsigned char>(c)) ? c : '?';
-  }
+  for (const auto line : absl::StrSplit(note, '\n', absl::SkipEmpty()))
+    finding.text += "\n    " + activity::PrintableFromEscaped(std::string(line));
   return finding;
 }
 

@@ -42,7 +42,7 @@ MAY_INCLUDE = [
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
     ("server/health/", ["base/", "proto/", "server/health/", "server/replica/", "server/backup/status_text.h",
                         "kv/mvcc/alarm_set.h", "server/offline/stopped_member.h", "server/archive/report.h",
-                        "net/io/connect_failure.h"]),
+                        "server/activity/printable.h", "net/io/connect_failure.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "proto/", "net/", "server/admin/", "server/health/", "server/replica/", "server/page/",
                       "server/activity/", "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.

@@ -2,11 +2,10 @@
 
 #include <google/protobuf/wrappers.pb.h>
 
-#include <algorithm>
 #include <string>
 
-#include "absl/strings/ascii.h"
 #include "base/bounded_json.h"
+#include "server/activity/printable.h"
 #include "server/etcd/etcd_face.h"
 
 namespace pintle::server::cli {
@@ -14,9 +13,7 @@ namespace {
 
 void MakePrintable(nlohmann::json& value) {
   if (value.is_string()) {
-    std::ranges::replace_if(
-        value.get_ref<std::string&>(), [](unsigned char c) { return !absl::ascii_isprint(c); },
-        '?');
+    value = activity::PrintableMessage(value.get_ref<const std::string&>());
   } else if (value.is_structured()) {
     for (nlohmann::json& part : value) MakePrintable(part);
   }

@@ -8,7 +8,7 @@
 
 namespace pintle::server::cli {
 
-// Every string in the result is printable ASCII, whatever the server has sent.
+// Every string in the result is safe to print, whatever the server has sent.
 absl::StatusOr<nlohmann::json> FetchTop(Client& client, bool with_keys);
 
 }  // namespace pintle::server::cli

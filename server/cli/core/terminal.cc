@@ -20,6 +20,7 @@
 #include "base/mutex.h"
 #include "object/text.h"
 #include "server/backup/status_text.h"
+#include "server/cli/core/columns.h"
 #include "server/cli/core/report.h"
 #include "server/storage/descriptor.h"
 
@@ -97,12 +98,12 @@ std::string Aligned(const TableRows& rows) {
   std::vector<size_t> widths;
   for (const auto& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], ColumnsOf(row[i]));
   }
   std::string text;
   for (const auto& row : rows) {
     for (size_t i = 0; i + 1 < row.size(); ++i)
-      absl::StrAppend(&text, row[i], std::string(widths[i] - row[i].size() + 2, ' '));
+      absl::StrAppend(&text, row[i], std::string(widths[i] - ColumnsOf(row[i]) + 2, ' '));
     text += row.back();
     text.erase(text.find_last_not_of(' ') + 1).push_back('\n');
   }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "server/activity/slow_requests.h"
 #include "server/backup/status_text.h"
+#include "server/cli/core/columns.h"
 #include "server/cli/core/terminal.h"
 
 namespace pintle::server::cli {
@@ -75,6 +76,17 @@ json WithRoles(json members) {
   return members;
 }
 
+// Release 1.2.0 reports no bursts.
+TableRows BurstsTable(const json& top) {
+  return TableOf(WithClientNames(top.value("bursts", json::array())),
+                 {{"EARLIER BURSTS", "client", AsText},
+                  {"REQUESTS", "requests", AsCount},
+                  {"BYTES", "bytes", AsBytes},
+                  {"ON", "member", AsText},
+                  {"AGO", "ageSeconds", AsAge},
+                  {"A REQUEST", "request", AsText}});
+}
+
 // The first has a row for each member, and is never shortened.
 std::vector<TableRows> TablesOf(const json& top) {
   std::vector<TableRows> tables = {
@@ -130,10 +142,12 @@ std::vector<std::string> Headlines(const json& top, size_t columns) {
     std::string rest = (finding.at("severity") == "problem" ? "PROBLEM: " : "WARNING: ") +
                        AsText(finding.at("message"));
     // The cause comes last, so it must not be cut off.
-    while (rest.size() > columns) {
-      const size_t space = rest.rfind(' ', columns);
-      lines.push_back(rest.substr(0, std::min(space, columns)));
-      rest.erase(0, space == rest.npos ? columns : space + 1);
+    while (ColumnsOf(rest) > columns) {
+      // A line must take at least one character, which may be wide.
+      const size_t fits = FirstColumns(rest, std::max<size_t>(columns, 2)).size();
+      const size_t space = rest.rfind(' ', fits);
+      lines.push_back(rest.substr(0, std::min(space, fits)));
+      rest.erase(0, space == rest.npos ? fits : space + 1);
     }
     lines.push_back(std::move(rest));
   }
@@ -146,7 +160,7 @@ std::string FitToWidth(TableRows table, size_t columns) {
   constexpr size_t kLeastWidth = 16, kWidthOfLast = 24;
   std::vector<size_t> widths(table[0].size());
   for (const auto& row : table) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], ColumnsOf(row[i]));
   }
   size_t total = 2 * (widths.size() - 1);
   for (const size_t width : widths) total += width;
@@ -157,8 +171,9 @@ std::string FitToWidth(TableRows table, size_t columns) {
   }
   for (auto& row : table) {
     for (size_t i = 0; i < row.size(); ++i) {
-      if (row[i].size() > widths[i])
-        row[i].replace(widths[i] / 3, row[i].size() - widths[i] + 2, "..");
+      if (ColumnsOf(row[i]) <= widths[i]) continue;
+      const std::string beginning = std::string(FirstColumns(row[i], widths[i] / 3)) + "..";
+      row[i] = beginning + std::string(LastColumns(row[i], widths[i] - ColumnsOf(beginning)));
     }
   }
   return Aligned(table);
@@ -191,11 +206,12 @@ std::string Compose(const json& top, const ScreenLimits& limits) {
   const auto add = [&](const std::string& line, bool is_title) {
     const bool is_bold = is_title && limits.lines != SIZE_MAX;
     if (count++ >= limits.lines) return;
-    absl::StrAppend(&screen, is_bold ? "\033[1m" : "", line.substr(0, limits.columns),
-                    is_bold ? "\033[m\n" : "\n");
+    absl::StrAppend(&screen, is_bold ? "\033[1m" : "",
+                    std::string(FirstColumns(line, limits.columns)), is_bold ? "\033[m\n" : "\n");
   };
   for (const std::string& line : Headlines(top, limits.columns)) add(line, /*is_title=*/false);
   std::vector<TableRows> tables = TablesOf(top);
+  tables.push_back(BurstsTable(top));
   tables.erase(std::remove_if(tables.begin() + 1, tables.end(),
                               [](const TableRows& table) { return table.size() == 1; }),
                tables.end());

@@ -11,6 +11,7 @@ import signal
 import struct
 import subprocess
 import termios
+import unicodedata
 import unittest
 
 from cluster import ClusterError
@@ -24,6 +25,10 @@ from tests.lib.processes import BINARY, BUILD, main, pintle, temporary_directory
 
 MAPS = CORE + "/configmaps"
 HOSTILE = "\x1b]0;owned\x07\x1b[2J\r\n<img src=x>`\u202e\x9b"
+
+
+def columns(line):
+    return sum(2 if unicodedata.east_asian_width(each) in "WF" else 0 if unicodedata.combining(each) else 1 for each in line)
 
 
 def first_screen(*arguments):
@@ -40,8 +45,8 @@ def first_screen(*arguments):
     os.close(reader)
     screen = re.sub(r"\x1b\[(H|K|1?m)|\r(?=\n)", "", output.partition(b"\x1b[J")[0].decode())
     lines = screen.splitlines()
-    assert len(lines) < 24 and max(map(len, lines)) <= 80, screen
-    assert re.fullmatch("[ -~\n]*", screen), repr(screen)
+    assert len(lines) < 24 and max(map(columns, lines)) <= 80, screen
+    assert all(line.isprintable() for line in lines), repr(screen)
     return screen
 
 
@@ -179,6 +184,11 @@ class OnlyTheStore(TopTest):
         for flags in (["--json"], ["--once"]):
             self.assertRegex(pintle("top", self.on(2), *flags).stdout, "^[ -~\n]{1,20000}$")
 
+    def test_names_in_any_script_are_readable_and_fit(self):
+        for name in ("ключ/" + "e\u0301鍵" * 100, "鍵/短い"):
+            repeat(self, lambda name=name: self.cluster.gateway().put(name, "v"), pause=0.1)
+        self.screen_shows(r"(?s)MOST WRITTEN KEYS\n(?=.* 鍵/短い\n).* ключ/(e\u0301|鍵)+\.\.(e\u0301|鍵)+e?\.\.\.\n")
+
     def test_says_which_members_are_missing_and_needs_no_quorum(self):
         self.cluster.members[0].pause()
         self.cluster.members[1].stop()
@@ -220,6 +230,10 @@ class Permissions(TopTest):
         admin.must("GET", "/version", headers={"Impersonate-User": "<b>\t\xe9"})
         self.assertLessEqual({"jane", r"<b>\x09\xe9"}, {each["user"] for each in admin.get("/page/top")["clients"]})
         self.assertNotIn("owner", json.dumps(watcher.get("/page/overview")))
+        self.user("管理者").get(MAPS)
+        table = re.search(r"(?s)BUSIEST CLIENTS.*?\n\n", pintle("top", self.on(0), "--rows=20").stdout)[0].splitlines()[:-1]
+        self.assertIn("管理者", [line.split()[0] for line in table])
+        self.assertEqual(len({columns(re.match(r".*?  +", line)[0]) for line in table}), 1, table)
 
 
 if __name__ == "__main__":
