@@ -374,6 +374,8 @@ void Server::Impl::AddApiMetrics(const std::string& name, admin::Page& metrics_p
 void Server::Impl::MakePage(const Config& config) {
   const std::vector<Url>& api_urls = config.api_listen_urls;
   const std::vector<std::string> names = NamesOf(config);
+  const bool api_has_page =
+      kube_face != nullptr && !api_urls.empty() && !config.api.is_from_kube_apiserver;
   overview = std::make_unique<page::Overview>(
       page::OverviewOptions{
           .sources = Sources(config),
@@ -381,14 +383,15 @@ void Server::Impl::MakePage(const Config& config) {
           .data_dir = config.data_dir,
           .wal_dir = config.wal_dir,
           .peer_tls = tls.peers,
-          .api_port = api_urls.empty() ? uint16_t{0} : api_urls.front().port,
-          .api_secure = !api_urls.empty() && api_urls.front().tls(),
+          .api_port = api_has_page ? api_urls.front().port : uint16_t{0},
+          .api_secure = api_has_page && api_urls.front().tls(),
           .api_responses = kube_face == nullptr ? nullptr : &kube_face->response_totals(),
           .activity = activity,
           .ask_member = std::bind_front(&replica::Member::AskActivity, &node->member())},
       io->executor(0));
   *reporter = overview.get();
-  client_pages = std::make_unique<page::ClientPages>(*overview, names, *client_access);
+  client_pages = std::make_unique<page::ClientPages>(
+      *overview, names, api_has_page && KnowsUsers(config), *client_access);
   if (kube_face == nullptr || config.api.is_from_kube_apiserver) return;
   api_pages = std::make_unique<page::ApiPages>(
       *overview,

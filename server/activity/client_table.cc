@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "server/activity/printable.h"
@@ -11,7 +12,7 @@ namespace {
 
 // In small requests.
 int64_t WeightOf(const Usage& usage) {
-  return usage[kRequests] + usage[kBytes] / 4096 + usage[kCpuNanoseconds] / 100'000;
+  return usage[kRequests] + usage[kBytes] / kBytesPerRequest + usage[kCpuNanoseconds] / 100'000;
 }
 
 void AddUsage(Usage& sum, const Usage& more) {
@@ -70,7 +71,49 @@ void ClientTable::DropLightClients() {
   AddUsage(dropped_, most);
 }
 
-void ClientTable::Rotate() {
+void ClientTable::NotePeaks(Time now) {
+  constexpr size_t kPeaksPerPeriod = 10;
+  constexpr int64_t kLeastWeight = 50;  // more than one command takes
+  while (!peaks_.empty() && now - peaks_.front().ended > kBurstsKept) peaks_.pop_front();
+  std::vector<const Client*> heavy;
+  for (const auto& [key, client] : clients_) {
+    // One request that took much CPU time is no burst.
+    const Usage traffic{client->previous_[kRequests], client->previous_[kBytes]};
+    if (WeightOf(traffic) >= kLeastWeight) heavy.push_back(client.get());
+  }
+  const auto end = heavy.begin() + static_cast<ptrdiff_t>(std::min(kPeaksPerPeriod, heavy.size()));
+  std::ranges::partial_sort(heavy, end, std::greater(),
+                            [](const Client* each) { return WeightOf(each->previous_); });
+  heavy.erase(end, heavy.end());
+  for (const Client* client : heavy) {
+    const base::MutexLock sample_lock(client->mutex_);
+    peaks_.push_back(
+        {client->api_, client->user_, client->host_, client->previous_, client->sample_, now});
+  }
+}
+
+std::vector<ClientTable::Burst> ClientTable::Bursts(size_t count) const {
+  const base::MutexLock lock(mutex_);
+  std::vector<const Peak*> peaks;
+  peaks.reserve(peaks_.size());
+  for (const Peak& peak : peaks_) peaks.push_back(&peak);
+  std::ranges::sort(peaks, std::greater(), [](const Peak* each) { return WeightOf(each->usage); });
+  std::set<Key> seen;
+  std::vector<Burst> bursts;
+  for (const Peak* peak : peaks) {
+    const Key key(peak->api, peak->user, peak->host);
+    if (bursts.size() == count || !seen.insert(key).second) continue;
+    const auto client = clients_.find(key);
+    if (client != clients_.end() && 2 * WeightOf(client->second->Total()) > WeightOf(peak->usage))
+      continue;
+    bursts.push_back(
+        {{peak->api, Printable(peak->user), Printable(peak->host), peak->usage, {}, peak->sample},
+         peak->ended});
+  }
+  return bursts;
+}
+
+void ClientTable::Rotate(Time now) {
   const auto rotate = [](Client& client) {
     for (const Measure measure : {kRequests, kBytes, kCpuNanoseconds})
       client.previous_[measure] = client.current_[measure].exchange(0, std::memory_order_relaxed);
@@ -82,6 +125,7 @@ void ClientTable::Rotate() {
     rotate(*entry.second);
     return is_unused && entry.second->Total() == Usage{};
   });
+  NotePeaks(now);
   dropped_before_ = std::exchange(dropped_, {});
   is_full_ = false;
 }

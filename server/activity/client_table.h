@@ -2,7 +2,8 @@
 //
 // Counts cover the current and the previous period; the owner calls Rotate between two. They are
 // exact up to the limit of clients. Beyond it, the lighter half of those without a connection or
-// request is dropped, and their counts go to a row for all others. Threads: any.
+// request is dropped, and their counts go to a row for all others. The heaviest clients of
+// each period are remembered for kBurstsKept. Threads: any.
 #pragma once
 
 #include <array>
@@ -11,6 +12,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +30,8 @@ inline std::string_view NameOf(Api api) { return api == Api::kEtcd ? "etcd" : "k
 
 enum Measure : uint8_t { kRequests, kBytes, kCpuNanoseconds, kWatches, kMeasures };
 using Usage = std::array<int64_t, kMeasures>;
+// In a ranking of clients, this many bytes weigh as much as a request.
+inline constexpr int64_t kBytesPerRequest = 4096;
 
 // "10.0.0.1" of "10.0.0.1:50123".
 inline std::string_view HostOfPeer(std::string_view peer) {
@@ -80,11 +84,15 @@ using ClientPtr = std::shared_ptr<Client>;
 
 class ClientTable {
  public:
+  using Time = std::chrono::steady_clock::time_point;
+  // The web UI's charts show a burst for this long.
+  static constexpr std::chrono::minutes kBurstsKept{10};
+
   explicit ClientTable(size_t limit = 32'768) : limit_(limit) {}
 
   // `user` and `host` may be empty.
   ClientPtr Find(Api api, std::string_view user, std::string_view host);
-  void Rotate();
+  void Rotate(Time now);
 
   struct Row {
     Api api;
@@ -101,16 +109,34 @@ class ClientTable {
   // The `count` greatest by each measure.
   Busiest Read(size_t count) const;
 
+  struct Burst {
+    Row row;  // of one period
+    Time ended;
+  };
+  // The heaviest period of each client that has since become much quieter, the heaviest first.
+  std::vector<Burst> Bursts(size_t count) const;
+
  private:
   // It points into the Client.
   using Key = std::tuple<Api, std::string_view, std::string_view>;
 
+  // Its names are not escaped.
+  struct Peak {
+    Api api;
+    std::string user, host;
+    Usage usage;
+    Sample sample;
+    Time ended;
+  };
+
+  void NotePeaks(Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void DropLightClients() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const size_t limit_;
   const ClientPtr overflow_ = std::make_shared<Client>(Api::kEtcd, "", "");
   mutable base::Mutex mutex_;
   absl::flat_hash_map<Key, ClientPtr> clients_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Peak> peaks_ ABSL_GUARDED_BY(mutex_);  // the oldest first
   // The most that one client can have lost by being dropped.
   Usage dropped_ ABSL_GUARDED_BY(mutex_){}, dropped_before_ ABSL_GUARDED_BY(mutex_){};
   bool is_full_ ABSL_GUARDED_BY(mutex_) = false;  // of clients that are in use

@@ -42,7 +42,8 @@ std::string_view SharedBeginning(std::string_view key) {
 }
 
 std::string_view NamespaceOfKey(std::string_view key) {
-  if (!key.starts_with(kRegistryFolder)) return {};
+  // Pintle's own records, such as the web UI's sessions, belong to no namespace.
+  if (!key.starts_with(kRegistryFolder) || key.starts_with("/registry/pintle/")) return {};
   key.remove_prefix(kRegistryFolder.size());
   const auto take = [&key] {
     const size_t slash = key.find('/');

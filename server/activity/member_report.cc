@@ -69,6 +69,34 @@ json SlowJson(const SlowRequests::Row& row, Clock::time_point now) {
   return object;
 }
 
+json BurstJson(const ClientTable::Burst& burst, Clock::time_point now) {
+  const ClientTable::Row& row = burst.row;
+  json object = SampleJson(row.sample);
+  object.update({{"api", NameOf(row.api)},
+                 {"user", row.user},
+                 {"host", row.host},
+                 {"requests", row.usage[kRequests]},
+                 {"bytes", row.usage[kBytes]},
+                 {"ageSeconds", SecondsOf(now - burst.ended)}});
+  return object;
+}
+
+void AddBursts(const NamedReports& reports, json& top) {
+  std::multimap<double, json, std::greater<>> by_weight;
+  for (const auto& [member, report] : reports) {
+    if (!report->contains("bursts")) continue;  // release 1.2.0
+    for (const json& row : report->at("bursts")) {
+      const double weight =
+          row.at("requests").get<double>() + row.at("bytes").get<double>() / kBytesPerRequest;
+      by_weight.emplace(weight, row)->second["member"] = member;
+    }
+  }
+  json& rows = top["bursts"] = json::array();
+  for (auto& [weight, row] : by_weight) {
+    if (rows.size() < kReportRows) rows.push_back(std::move(row));
+  }
+}
+
 struct ClusterClient {
   json sample;
   double sample_rate = -1;  // of the member that it is from
@@ -158,6 +186,7 @@ json MemberReport(Activity& activity, double seconds, Clock::time_point now) {
   json report = {{"others", RatesOf(busiest.others, seconds)},
                  {"unlisted", RatesOf(busiest.unlisted, seconds)},
                  {"clients", json::array()},
+                 {"bursts", json::array()},
                  {"slowRequests", json::array()},
                  {"delays", json::array()}};
   for (const ClientTable::Row& row : busiest.rows) {
@@ -166,6 +195,8 @@ json MemberReport(Activity& activity, double seconds, Clock::time_point now) {
                                  {"missing", RatesOf(row.missing, seconds)},
                                  {"sample", SampleJson(row.sample)}});
   }
+  for (const ClientTable::Burst& burst : activity.clients().Bursts(kReportRows))
+    report["bursts"].push_back(BurstJson(burst, now));
   for (const SlowRequests::Row& row : activity.slow_requests().Rows(now)) {
     json& added = report["slowRequests"].emplace_back(SlowJson(row, now));
     added["estimated"] = json::array();
@@ -182,6 +213,7 @@ json MemberReport(Activity& activity, double seconds, Clock::time_point now) {
 
 void AddClusterTables(const NamedReports& reports, json& top) {
   AddClients(reports, top);
+  AddBursts(reports, top);
   for (const char* table : {"slowRequests", "delays"}) {
     json& rows = top[table] = json::array();
     for (const auto& [member, report] : reports) {

@@ -16,8 +16,8 @@ inline constexpr size_t kReportRows = 20;
 // `seconds`: what the counts of the clients cover.
 nlohmann::json MemberReport(Activity& activity, double seconds, Clock::time_point now);
 
-// By the member's name. Adds "clients", "otherClients", "slowRequests" and "delays" to `top`.
-// Throws nlohmann::json::exception if a report is malformed.
+// By the member's name. Adds "clients", "otherClients", "bursts", "slowRequests" and "delays" to
+// `top`. Throws nlohmann::json::exception if a report is malformed.
 using NamedReports = std::vector<std::pair<std::string, const nlohmann::json*>>;
 void AddClusterTables(const NamedReports& reports, nlohmann::json& top);
 

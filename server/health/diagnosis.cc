@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "server/activity/printable.h"
 #include "server/backup/status_text.h"
 #include "server/health/agreement.h"
 #include "server/health/archive_findings.h"
@@ -59,12 +60,15 @@ Finding Unresponsive(const Survey& survey, const MemberReport& report) {
                    report.subject());
   }
   if (const MemberReport* peer = ConnectedPeer(survey, report)) {
-    return Problem(kinds::kMemberUnreachable, text,
-                   peer->label() +
-                       " is still connected to it. Check the network from here, and whether it "
-                       "hangs or has another address. If it is down, a copy runs in its place: "
-                       "stop the copy.",
-                   report.subject());
+    // A member learns of responses and of connections at different moments, so the two disagree
+    // during every restart. Only a command, which asks for both at once, can suspect a copy.
+    const char* const advice =
+        survey.observer.empty()
+            ? " is still connected to it. Check the network from here, and whether it hangs or has "
+              "another address. If it is down, a copy runs in its place: stop the copy."
+            : " is still connected to it, so it may be restarting or hanging. If this lasts, check "
+              "the network, and run `pintle status` on its machine.";
+    return Problem(kinds::kMemberUnreachable, text, peer->label() + advice, report.subject());
   }
   return Problem(
       kinds::kMemberUnreachable, text,
@@ -168,7 +172,8 @@ bool DiagnoseGrowth(const MemberReport& report, Findings& found) {
   if (report.details() == nullptr || report.facts->quota_bytes == 0) return false;
   const replica::SpaceReport& space = report.details()->space;
   const uint64_t percent = 100 * report.facts->used_bytes / report.facts->quota_bytes;
-  const auto add = [&](auto make, FindingKind kind, const std::string& name, const char* verb) {
+  const auto add = [&](auto make, FindingKind kind, const std::string& escaped, const char* verb) {
+    const std::string name = activity::PrintableFromEscaped(escaped);
     const std::string text =
         absl::StrCat("the store has used ", percent, "% of its quota, and ", name, verb);
     found.push_back(make(kind, text, "", {name}));
@@ -189,13 +194,23 @@ void DiagnoseBudgets(const Survey& survey, Findings& found) {
   for (const MemberReport& report : survey.members) {
     if (const Details* details = report.details()) budgets.merge(std::map(details->space.budgets));
   }
-  for (const auto& [prefix, bytes] : budgets) {
+  for (const auto& [escaped, bytes] : budgets) {
+    const std::string prefix = activity::PrintableFromEscaped(escaped);
     found.push_back(
         Warning(kinds::kBudgetNearlyFull,
                 absl::StrCat("the prefix ", prefix, " has used ", backup::HumanBytes(bytes.first),
                              " of its budget of ", backup::HumanBytes(bytes.second)),
                 "Delete keys under it and compact, or raise prefix-budget-bytes.", {prefix}));
   }
+}
+
+// The members clear their own alarm below this share of the quota too, but only after a while.
+bool HasSpaceAgain(const Survey& survey) {
+  return std::ranges::none_of(survey.members, [](const MemberReport& each) {
+    if (!each.facts) return false;
+    const uint64_t quota = each.facts->quota_bytes;
+    return each.facts->disk_full || (quota > 0 && each.facts->used_bytes >= quota / 10 * 9);
+  });
 }
 
 void DiagnoseStore(const Survey& survey, Findings& found) {
@@ -212,7 +227,13 @@ void DiagnoseStore(const Survey& survey, Findings& found) {
     const MemberReport* by = survey.Find(alarms.at(type));
     return absl::StrCat("alarm ", type, by == nullptr ? "" : ", raised by " + by->label(), ": ");
   };
-  if (alarms.contains("NOSPACE") || (nearly_full && !has_cause)) {
+  if (alarms.contains("NOSPACE") && CanWrite(survey) && HasSpaceAgain(survey)) {
+    found.push_back(
+        Problem(kinds::kStoreFull,
+                raised("NOSPACE") + "the cluster rejects writes, although the store has space now",
+                "Run `etcdctl alarm disarm`."));
+    found.back().remedy = Finding::Remedy::kDisarm;
+  } else if (alarms.contains("NOSPACE") || (nearly_full && !has_cause)) {
     Finding finding =
         alarms.contains("NOSPACE")
             ? Problem(kinds::kStoreFull, raised("NOSPACE") + "the cluster rejects writes",

@@ -22,7 +22,7 @@ struct Subject {
 struct Finding {
   enum class Level : uint8_t { kOk, kWarning, kProblem };
   // What the advice proposes, if that is something on which other checks have more to say.
-  enum class Remedy : uint8_t { kOther, kRecovery, kCompaction };
+  enum class Remedy : uint8_t { kOther, kRecovery, kCompaction, kDisarm };
 
   Level level = Level::kOk;
   FindingKind kind{};

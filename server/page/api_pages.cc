@@ -199,8 +199,9 @@ void ApiPages::AnswerOverview(net::HttpRequest request, const ExchangePtr& excha
             }
             if (!options_.knows_users && overview_.member().auth_enabled()) {
               return AnswerText(*exchange, 403,
-                                "etcd authentication is enabled, but Kubernetes API "
-                                "authentication is not.\n");
+                                absl::StrCat("etcd authentication is enabled, but Kubernetes API "
+                                             "authentication is not. ",
+                                             kUseCommandsAdvice));
             }
             overview_.Respond(path, Overview::Port::kApi, user, exchange);
           }));
@@ -255,7 +256,8 @@ void ApiPages::SignIn(const net::HttpRequest& request, const ExchangePtr& exchan
                         absl::StrCat("The session could not be stored (", cookie.status().message(),
                                      "). Request a new link with one member's own address.\n"));
     }
-    net::Headers headers = Redirect("/");
+    // The fragment tells the page that an unfinished sign-out was meant for an earlier session.
+    net::Headers headers = Redirect("/#signed-in");
     headers.Add("set-cookie",
                 absl::StrCat(name, "=", *cookie, "; Path=/; HttpOnly; SameSite=Strict; Max-Age=",
                              absl::ToInt64Seconds(SignIns::kLifetime), secure ? "; Secure" : ""));

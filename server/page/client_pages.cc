@@ -13,10 +13,12 @@ void ClientPages::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExch
   }
   if (RefuseForeign(request, names_, *exchange)) return;
   if (overview_.member().auth_enabled()) {
+    const std::string advice = api_has_sign_in_
+                                   ? "Run `pintle web-ui` to sign in on the Kubernetes API port.\n"
+                                   : kUseCommandsAdvice;
     return AnswerText(
         *exchange, 403,
-        "etcd authentication is enabled, and a browser cannot sign in on this port. Open the web "
-        "UI on the Kubernetes API port.\n");
+        "etcd authentication is enabled, and a browser cannot sign in on this port. " + advice);
   }
   overview_.Respond(request.path, Overview::Port::kEtcd, /*user=*/"", exchange);
 }

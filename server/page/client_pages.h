@@ -16,15 +16,20 @@ namespace pintle::server::page {
 
 class ClientPages final : public net::HttpHandler {
  public:
-  // `names`: page_answers.h
-  ClientPages(Overview& overview, std::vector<std::string> names, net::HttpHandler& inner)
-      : overview_(overview), names_(std::move(names)), inner_(inner) {}
+  // `names`: page_answers.h. `api_has_sign_in`: the API port serves the web UI, and knows users.
+  ClientPages(Overview& overview, std::vector<std::string> names, bool api_has_sign_in,
+              net::HttpHandler& inner)
+      : overview_(overview),
+        names_(std::move(names)),
+        api_has_sign_in_(api_has_sign_in),
+        inner_(inner) {}
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override;
 
  private:
   Overview& overview_;
   const std::vector<std::string> names_;
+  const bool api_has_sign_in_;
   net::HttpHandler& inner_;
 };
 

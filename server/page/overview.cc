@@ -24,7 +24,6 @@ namespace {
 using Facts = nlohmann::ordered_json;
 using Members = std::map<uint64_t, OtherMembers::Facts>;
 
-constexpr size_t kMaxPrefixesShown = 10;
 constexpr double kClientPeriodSeconds = 15;
 
 // The codes that etcd's alerts on failed requests count.
@@ -160,19 +159,6 @@ Facts AlarmsOf(const kv::ReadView& view) {
   return alarms;
 }
 
-Facts PrefixesOf(const std::vector<activity::Tally>& prefixes) {
-  Facts all = Facts::array();
-  for (const activity::Tally& prefix : prefixes) {
-    if (all.size() == kMaxPrefixesShown) break;
-    all.push_back({{"text", prefix.name},
-                   {"keys", prefix.keys},
-                   {"bytes", prefix.bytes()},
-                   {"historyBytes", prefix.history_bytes},
-                   {"estimated", prefix.is_estimate}});
-  }
-  return all;
-}
-
 std::vector<RequestTotals> ApiTotals(const kube::ResponseTotals* responses) {
   using enum kube::ResponseTotals::Kind;
   static const kube::ResponseTotals& none = *new kube::ResponseTotals;
@@ -286,7 +272,7 @@ std::string Overview::ReportText() {
 
 void Overview::TakeSample() {
   if (const double now = UptimeSeconds(); now - current_period_ >= kClientPeriodSeconds) {
-    options_.activity->clients().Rotate();
+    options_.activity->clients().Rotate(activity::Clock::now());
     previous_period_ = std::exchange(current_period_, now);
   }
   key_sizes_.NoteRevision();
@@ -363,8 +349,6 @@ std::string Overview::Json(Port port, const std::string& user) {
                  {"watches", {{"open", window.watches}, {"slow", window.slow_watches}}},
                  {"servesApi", port == Port::kApi}};
   AddTotals(sources, ApiTotals(options_.api_responses), facts);
-  if (const auto sizes = key_sizes_.Read(); sizes != nullptr)
-    facts["prefixes"] = PrefixesOf(sizes->prefixes);
   if (!user.empty()) facts["user"] = user;
   if (port == Port::kEtcd && options_.api_port != 0) {
     facts["apiPort"] = options_.api_port;

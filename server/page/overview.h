@@ -1,5 +1,6 @@
 // Overview: /page/overview, the JSON behind the web UI's view of a member and its cluster. It never
-// waits: a value that is not known yet, or no longer current, is left out.
+// waits: a value that is not known yet, or no longer current, is left out. It has no stored
+// keys, nor their prefixes, which may be whole keys: those need the permission for /page/top.
 //
 // Owner: Server. Threads: any; samples are taken on the executor, whose thread has stopped before
 // this is destroyed. What `sources` refers to outlives this.
@@ -36,7 +37,7 @@ struct OverviewOptions {
   std::string data_dir;
   std::string wal_dir;                       // empty: inside data_dir
   std::shared_ptr<net::TlsPolicy> peer_tls;  // null: the members speak without
-  // Where a page of etcd's port finds the workloads; 0: there is no such API.
+  // Where a page of etcd's port finds the workloads; 0: no API port has the web UI.
   uint16_t api_port = 0;
   bool api_secure = false;
   const kube::ResponseTotals* api_responses = nullptr;

@@ -13,6 +13,9 @@ namespace pintle::server::page {
 
 inline constexpr std::string_view kOverviewPath = "/page/overview";
 inline constexpr std::string_view kTopPath = "/page/top";
+// For a user who cannot sign in anywhere, because only etcd knows users.
+inline constexpr char kUseCommandsAdvice[] =
+    "Run `pintle status --user root` or `pintle top --user root` instead.\n";
 
 // True when it asks for the page, at "/" and as HTML, or for a file of it. The second responds.
 bool AsksForFile(const net::HttpRequest& request);

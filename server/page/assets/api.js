@@ -8,7 +8,9 @@ export class RequestError extends Error {
   // `status` is 0 when there was no usable response. `fromApi`: the body was a Status of the Kubernetes API.
   constructor(status, message, fromApi = false) {
     super(message);
-    Object.assign(this, { status, fromApi, denied: status === 401 || status === 403 });
+    const signedOut = status === 401 || (status === 403 && message.includes('"system:anonymous"'));
+    const forbidden = status === 403 && fromApi && !signedOut; // the user is known, and lacks a permission
+    Object.assign(this, { status, fromApi, signedOut, forbidden, denied: status === 401 || status === 403 });
   }
 }
 
@@ -22,18 +24,23 @@ function errorOf(status, body) {
   return new RequestError(status, body.trim().slice(0, 500));
 }
 
-export async function getText(path, parameters = {}, accept = "*/*") {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
-  const headers = localReads ? { accept, "pintle-outage-view": "true" } : { accept };
+async function send(url, options) {
   let response, body;
   try {
-    response = await fetch(`${path}?${query}`, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    response = await fetch(url, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) });
     body = await response.text();
   } catch (error) {
     throw new RequestError(0, error.name === "TimeoutError" ? "The request timed out." : "The member is unreachable.");
   }
   if (!response.ok) throw errorOf(response.status, body);
   return body;
+}
+
+export const post = (path) => send(path, { method: "POST" });
+
+export function getText(path, parameters = {}, accept = "*/*") {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
+  return send(`${path}?${query}`, { headers: localReads ? { accept, "pintle-outage-view": "true" } : { accept } });
 }
 
 export async function getJson(path, parameters, accept = "application/json") {
@@ -87,6 +94,14 @@ export function list(kind, { namespace, limit, from, ...parameters }) {
   return getTable(pathOf(kind, namespace), { limit, continue: token, ...parameters });
 }
 
-export const get = async (kind, namespace, name) => (await getTable(pathOf(kind, namespace, name), {})).rows[0];
+// Null: there is no such object. A 404 from something else, such as a load balancer, stays an error.
+export async function get(kind, namespace, name) {
+  try {
+    return (await getTable(pathOf(kind, namespace, name), {})).rows[0];
+  } catch (error) {
+    if (error.status === 404 && error.fromApi) return null;
+    throw error;
+  }
+}
 
 export const search = (kind, namespace, name) => getJson(`/page/search${pathOf(kind, namespace)}`, { name });

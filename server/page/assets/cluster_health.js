@@ -13,15 +13,17 @@ export function memberState(overview, member) {
   return member.behind < MAX_NORMAL_LAG ? { level: "good", text: "In sync" } : { level: "warn", text: "Lagging" };
 }
 
-export function clusterState(overview, top) {
+// Its colour is only that of the members. Alerts have their own badge.
+export function clusterState(overview) {
   if (overview.leader === "") return { level: "bad", text: "No leader" };
   const leader = `Leader ${memberName(overview, overview.leader)}`;
   if (overview.members.some((member) => member.answers === undefined)) return { level: "neutral", text: leader };
   const inSync = overview.members.filter((member) => memberState(overview, member).level === "good").length;
-  const levels = alertsOf(overview, top).map(({ level }) => level);
-  const level = levels.includes("bad") ? "bad" : levels.length > 0 || inSync < overview.members.length ? "warn" : "good";
-  return { level, text: `${leader} · ${inSync} of ${overview.members.length} in sync` };
+  return { level: inSync < overview.members.length ? "warn" : "good", text: `${leader} · ${inSync} of ${overview.members.length} in sync` };
 }
+
+export const alertsState = (alerts) =>
+  alerts.length > 0 && { level: alerts.some(({ level }) => level === "bad") ? "bad" : "warn", text: plural(alerts.length, "alert") };
 
 const bad = (text) => ({ level: "bad", text });
 const warn = (text) => ({ level: "warn", text });

@@ -7,8 +7,9 @@ import { logsPanel } from "/page/logs_panel.js";
 import { objectSummary, selectorOf } from "/page/object_summary.js";
 import { eventTable, objectTable } from "/page/object_table.js";
 import { panel } from "/page/panel.js";
+import { canExist, command, recoveryAdvice } from "/page/recovery.js";
 import { href } from "/page/router.js";
-import { badge, note } from "/page/widgets.js";
+import { badge, card, note } from "/page/widgets.js";
 
 const MAX_RELATED = 25;
 const MAX_EVENTS = 100;
@@ -67,23 +68,40 @@ function dependentPanels(kind, object, signal) {
   ].filter(Boolean);
 }
 
-export function detailsView(kind, name, { namespace }, signal) {
+const titleOf = (type, name) => [h("span", { class: "muted" }, type), " ", name];
+
+const invalidAddress = () => card("details", "Invalid address", "", note("No object can have this kind, namespace and name."));
+
+// A session cannot read the other kinds, so it is unknown whether the object exists.
+export function otherKindView(object) {
+  if (!canExist(object)) return invalidAddress();
+  return card("details", titleOf(object.type, object.name), "",
+    h("p", {}, "The web UI does not show this kind. To see the object, run:"), command("kubectl describe", object), recoveryAdvice(object));
+}
+
+export function detailsView(kind, namespace, name, signal) {
+  const target = { type: kind.name.toLowerCase(), namespace, name };
+  if (!canExist(target)) return invalidAddress();
+  const missing = () => [
+    h("p", { class: "notice warn" }, `This ${kind.name} does not exist`, namespace && ` in the namespace ${namespace}`, "."),
+    recoveryAdvice(target),
+  ];
   const dependents = h("div", { class: "stack" });
   let identity;
   let polls;
   signal.addEventListener("abort", () => polls?.abort());
   const summary = panel({
-    id: "details", title: [h("span", { class: "muted" }, kind.name), " ", name], signal,
+    id: "details", title: titleOf(kind.name, name), signal,
     load: () => get(kind, namespace, name),
-    view: (row) => objectSummary(kind, row),
-    // The name may come to mean a new object, and a Service's selector may change.
-    onShown({ object }) {
-      const current = `${object.metadata.uid} ${selectorOf(object)}`;
+    view: (row) => (row ? objectSummary(kind, row) : missing()),
+    // The name may come to mean a new object or none, and a Service's selector may change.
+    onShown(row) {
+      const current = row && `${row.object.metadata.uid} ${selectorOf(row.object)}`;
       if (current === identity) return;
       identity = current;
       polls?.abort();
       polls = new AbortController();
-      dependents.replaceChildren(...dependentPanels(kind, object, polls.signal));
+      dependents.replaceChildren(...(row ? dependentPanels(kind, row.object, polls.signal) : []));
     },
   });
   return h("div", { class: "stack" }, summary, dependents);

@@ -1,36 +1,45 @@
 // What surrounds every view: the cluster's state, alerts, tabs, namespace, search, and signing in and out.
 import { list } from "/page/api.js";
-import { alertsOf, clusterState, memberName } from "/page/cluster_health.js";
+import { alertsOf, alertsState, clusterState, memberName } from "/page/cluster_health.js";
 import { $, h, render } from "/page/dom.js";
 import { clock } from "/page/format.js";
 import { LISTED_KINDS, Namespace } from "/page/kinds.js";
 import { currentRoute, href, navigate } from "/page/router.js";
-import { badge, describeError } from "/page/widgets.js";
+import { badge, describeError, inKeyOrder } from "/page/widgets.js";
 
 const MAX_SUGGESTED_NAMESPACES = 500;
 
-// [the badge in the header, alerts]
-function statusOf(member, { data: overview, time, error, stale, top }) {
-  if (member.signedOut) return [{ level: "neutral", text: "Not signed in" }, []];
-  if (error?.denied) return [null, [{ level: "warn", text: `Member status is not available: ${error.message}` }]];
-  const since = stale ? `Member status is out of date: last updated at ${clock(time)}. ` : "";
-  if (error) return [{ level: "bad", text: "Status unknown" }, [{ level: "bad", text: since + describeError(error) }]];
-  if (stale) return [{ level: "warn", text: "Status unknown" }, [{ level: "warn", text: `${since}Waiting for a response.` }]];
-  const tables = top?.stale ? undefined : top?.data;
-  return overview ? [clusterState(overview, tables), alertsOf(overview, tables)] : [{ level: "neutral", text: "Connecting…" }, []];
+function signOutAlerts({ error }) {
+  const text = "Your session has not ended yet. This browser keeps trying while the page is open, and when you open it again.";
+  return error ? [{ level: "bad", text: `Signing out failed: ${describeError(error)} ${text}` }] : [];
 }
 
-const withCommands = (text) => text.split("`").map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part));
+// [the badges in the header, alerts]
+function statusOf(member, { data: overview, time, error, stale, top }) {
+  if (member.signingOut) return [[{ level: "neutral", text: "Signing out…" }], signOutAlerts(member.signingOut)];
+  if (member.signedOut) return [[{ level: "neutral", text: "Not signed in" }], []];
+  // Most users have no permission for it, which is no fault. The overview mentions it.
+  if (error?.forbidden) return [[], []];
+  if (error?.denied) return [[], [{ level: "warn", text: `Member status is not available: ${error.message}` }]];
+  const since = stale ? `Member status is out of date: last updated at ${clock(time)}. ` : "";
+  if (error) return [[{ level: "bad", text: "Status unknown" }], [{ level: "bad", text: since + describeError(error) }]];
+  if (stale) return [[{ level: "warn", text: "Status unknown" }], [{ level: "warn", text: `${since}Waiting for a response.` }]];
+  if (!overview) return [[{ level: "neutral", text: "Connecting…" }], []];
+  const alerts = alertsOf(overview, top?.stale ? undefined : top?.data);
+  return [[clusterState(overview), alertsState(alerts)].filter(Boolean), alerts];
+}
+
+const withCommands = (text) => text.split("`").map((part, i) => (i % 2 === 1 ? h("code", {}, part) : inKeyOrder(part)));
 
 export function showStatus(member, state) {
-  const [summary, alerts] = statusOf(member, state);
-  render($("state"), summary && badge(summary));
+  const [badges, alerts] = statusOf(member, state);
+  render($("state"), badges.map(badge));
   render($("alerts"), alerts.map(({ level, text }) => h("li", { class: `notice ${level}` }, withCommands(text))));
   $("sign-in").hidden = !member.signedOut;
   $("link-used").hidden = location.hash !== "#used";
-  $("tabs").hidden = $("scope").hidden = member.signedOut || !member.servesApi;
+  $("tabs").hidden = $("scope").hidden = member.signedOut || Boolean(member.signingOut) || !member.servesApi;
   const { data: overview, error } = state;
-  $("session").hidden = member.signedOut || !(overview?.user || (error?.denied && error.fromApi));
+  $("session").hidden = member.signedOut || !(overview?.user || error?.forbidden);
   if (!overview) return;
   const name = memberName(overview, overview.member);
   document.title = `${name} – Pintle`;
@@ -61,12 +70,9 @@ async function suggestNamespaces() {
   render($("namespaces"), rows.map((row) => h("option", { value: row.cells.Name })));
 }
 
-export function setUpHeader() {
+export function setUpHeader(member) {
   $("scope").addEventListener("submit", changeScope);
   $("scope").elements.namespace.addEventListener("change", changeScope);
   $("scope").elements.namespace.addEventListener("focus", suggestNamespaces);
-  $("sign-out").addEventListener("click", async () => {
-    await fetch("/page/sign-out", { method: "POST" });
-    location.reload();
-  });
+  $("sign-out").addEventListener("click", () => member.signOut());
 }

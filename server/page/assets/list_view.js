@@ -61,7 +61,7 @@ export function listView(kind, query, signal) {
   const pageLink = (text, from) => h("a", { class: "button", href: href([kind.plural], { ...query, from }) }, text);
   return panel({
     id: "list", title: kind.title, controls: filters(kind, query), signal,
-    deniedHint: kind.namespaced && !query.namespace ? "Enter a namespace above." : "",
+    spansNamespaces: kind.namespaced && !query.namespace,
     load: () => loadPage(kind, query),
     view: (page) => [
       page.rows.length > 0 && objectTable(kind, page.rows, { withNamespace: !query.namespace }),

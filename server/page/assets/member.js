@@ -2,17 +2,29 @@
 // /page/top.
 import { getJson, setLocalReads } from "/page/api.js";
 import { poll } from "/page/poll.js";
+import { signOut, watchSignOut } from "/page/sign_out.js";
 
 export class Member {
   servesApi = false; // this port has the Kubernetes API
   signedOut = false;
+  signingOut; // the state of its poll, once that has begun
+  #polls = new AbortController();
   #state;
   #top; // the state of its poll, once that has begun
   #listeners = new Set();
 
   constructor() {
-    // The request is cheap, and the status matters most when the member is slow: no backoff.
-    poll({ load: () => getJson("/page/overview"), maxIntervalMs: 0, onChange: (state) => this.#change(state) });
+    watchSignOut(() => this.signOut());
+    this.#poll("/page/overview", (state) => this.#change(state));
+  }
+
+  signOut() {
+    if (this.signingOut) return;
+    this.#polls.abort();
+    signOut((state) => {
+      this.signingOut = state;
+      this.#change({});
+    });
   }
 
   // `listener` gets the state of poll(), with that of /page/top as `top`: now, if there is one, and on every change.
@@ -22,20 +34,24 @@ export class Member {
     if (this.#state) listener(this.#state);
   }
 
+  // The requests are cheap, and the status matters most when the member is slow: no backoff.
+  #poll(path, onChange) {
+    poll({ load: () => getJson(path), maxIntervalMs: 0, signal: this.#polls.signal, onChange });
+  }
+
   #pollTop() {
     this.#top = {};
-    const onChange = (top) => {
+    this.#poll("/page/top", (top) => {
       this.#top = top;
       this.#change(this.#state);
-    };
-    poll({ load: () => getJson("/page/top"), maxIntervalMs: 0, onChange });
+    });
   }
 
   #change(state) {
     const { data, error } = state;
     this.#state = state = { ...state, top: this.#top };
     if (data && !this.#top) this.#pollTop();
-    this.signedOut = Boolean(error?.denied) && (error.status === 401 || error.message.includes('"system:anonymous"'));
+    this.signedOut = Boolean(error?.signedOut);
     this.servesApi ||= Boolean(data?.servesApi || error?.fromApi);
     setLocalReads(data?.leader === "" || data?.behind === true);
     for (const listener of this.#listeners) listener(state);

@@ -62,14 +62,3 @@ export function storageCard({ store, archive }) {
     ["Archive", archive],
   ]));
 }
-
-export function prefixesCard({ prefixes }) {
-  if (!prefixes?.length) return card("prefixes", "Largest key prefixes", "", note(prefixes ? "No keys." : "Counting…"));
-  const mark = (prefix) => (prefix.estimated ? "~" : "");
-  return card("prefixes", "Largest key prefixes", "", table([
-    { title: "Prefix", cell: (prefix) => prefix.text || "(other keys)" },
-    { title: "Keys", class: "number", cell: (prefix) => mark(prefix) + count(prefix.keys) },
-    { title: "Live", class: "number", cell: (prefix) => mark(prefix) + bytes(prefix.bytes - (prefix.historyBytes ?? 0)) },
-    { title: "History", class: "number", cell: (prefix) => mark(prefix) + bytes(prefix.historyBytes ?? 0) },
-  ], prefixes, (prefix) => `+${prefix.text}`));
-}

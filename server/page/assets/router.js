@@ -1,9 +1,18 @@
-// Addresses of the views: #/, #/search?q=web, #/pods?namespace=dev, #/pods/web?namespace=dev.
+// Addresses of the views: #/, #/search?q=web, #/pods, #/pods/dev/web, #/nodes/n1. Each may have ?namespace=dev, which is
+// the filter that the user has chosen.
 
-// {path: ["pods", "web"], query: {namespace: "dev"}}
+function decoded(segment) {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
+// {path: ["pods", "dev", "web"], query: {namespace: "dev"}}
 export function currentRoute() {
   const [, path = "", query = ""] = location.hash.match(/^#\/([^?]*)\??(.*)$/) ?? [];
-  return { path: path.split("/").filter(Boolean), query: Object.fromEntries(new URLSearchParams(query)) };
+  return { path: path.split("/").filter(Boolean).map(decoded), query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
 export function href(path, query = {}) {

@@ -34,7 +34,7 @@ export function searchView({ q = "", namespace }, signal) {
   const kinds = OBJECT_KINDS.filter((kind) => kind.namespaced || !namespace);
   return panel({
     id: "search", title: `Names containing “${q}”`, signal, intervalMs: INTERVAL_MS, view: results,
-    deniedHint: namespace ? "" : "Enter a namespace above.",
+    spansNamespaces: !namespace,
     async load() {
       const found = await Promise.all(kinds.map((kind) =>
         search(kind, namespace, q.toLowerCase()).then((result) => ({ kind, ...result }), (error) => ({ kind, error }))));

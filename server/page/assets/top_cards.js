@@ -1,7 +1,7 @@
 // The tables of `pintle top`, from /page/top.
 import { h } from "/page/dom.js";
 import { bytes, count, duration, plural, rate, UNKNOWN } from "/page/format.js";
-import { card, describeError, note, table } from "/page/widgets.js";
+import { card, describeError, inKeyOrder, note, table } from "/page/widgets.js";
 
 const MAX_ROWS = 8;
 
@@ -13,7 +13,7 @@ const number = (title, field, format, more = "") => ({
 });
 const text = (title, cell, more = "") => ({ title, class: `wrap ${more}`, cell });
 const percent = (cores) => `${rate(100 * cores)}%`;
-const withDetail = (main, detail) => [main, detail && h("span", { class: "muted detail" }, detail)];
+const withDetail = (main, detail) => [main, detail && h("span", { class: "muted detail" }, inKeyOrder(detail))];
 
 function clientOf({ api, user, host, address, userAgent }) {
   host ??= address.replace(/:\d+$/, "");
@@ -25,7 +25,7 @@ const rowsCard = (id, title, aside, rows, columns, empty) =>
 
 const sizes = [number("Live", "liveBytes", bytes), number("History", "historyBytes", bytes)];
 
-export function clientCards({ members, clients, slowRequests }) {
+export function clientCards({ members, clients, bursts, slowRequests }) {
   const missing = members.filter((member) => member.error).map((member) => member.name);
   const scope = missing.length > 0 ? `Without ${missing.join(", ")}` : "All members";
   return [
@@ -42,15 +42,22 @@ export function clientCards({ members, clients, slowRequests }) {
       text("Where the time went", (row) =>
         withDetail(row.time, `${row.estimated.length > 0 ? "~" : ""}${plural(row.count, "time")} on ${row.member}, last ${count(row.ageSeconds)} s ago`)),
     ], "No slow requests."),
+    bursts?.length > 0 && rowsCard("bursts", "Earlier bursts", "Each client's busiest 15 s of the last 10 minutes", bursts, [
+      text("Client, and one of its requests", (row) => withDetail(clientOf(row), row.request)),
+      number("Requests", "requests", count),
+      number("Bytes", "bytes", bytes),
+      { title: "Ended", class: "number", cell: (row) => withDetail(`${count(row.ageSeconds)} s ago`, `on ${row.member}`) },
+    ]),
   ];
 }
 
 export function keyCards({ store }) {
-  const name = (title) => text(title, (row) => row.name);
+  const name = (title) => text(title, (row) => inKeyOrder(row.name || "(other keys)"));
   return [
     rowsCard("written", "Most written keys", "Last 30 s", store?.writtenKeys,
       [name("Key"), number("Per s", "writesPerSecond", rate), number("Bytes/s", "bytesPerSecond", bytes)], "No writes."),
     rowsCard("keys", "Largest keys", "", store?.largestKeys, [name("Key"), number("Versions", "versions", count, "optional"), ...sizes], "No keys."),
+    rowsCard("prefixes", "Largest key prefixes", "", store?.largestPrefixes, [name("Prefix"), number("Keys", "keys", count), ...sizes], "No keys."),
     store?.largestNamespaces.length > 0 &&
       rowsCard("namespace-sizes", "Largest namespaces", "", store.largestNamespaces, [name("Namespace"), number("Keys", "keys", count), ...sizes]),
   ];

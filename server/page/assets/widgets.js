@@ -9,6 +9,10 @@ export const note = (...content) => h("p", { class: "muted" }, content);
 export const card = (id, title, aside, ...content) =>
   h("section", { id }, h("div", { class: "heading" }, h("h2", {}, title), aside && h("span", { class: "age" }, aside)), content);
 
+// For a text with keys in it. Without this, a word in a right-to-left script would change places with the segment after it.
+export const inKeyOrder = (text) =>
+  text.split(/(\P{ASCII}+(?: \P{ASCII}+)*)/u).map((part, i) => (i % 2 === 1 ? h("bdi", {}, part) : part));
+
 export const describeError = ({ status, message }) => (status ? `Error ${status}: ${message}` : message);
 
 // `columns`: [{title, cell(item), class}]. The class "optional" hides a column on a narrow screen.

@@ -4,7 +4,7 @@ import { h } from "/page/dom.js";
 import { count, UNKNOWN } from "/page/format.js";
 import { needsAttention } from "/page/health.js";
 import { DaemonSet, Deployment, Job, Node, Pod, Service, StatefulSet } from "/page/kinds.js";
-import { objectLink } from "/page/object_table.js";
+import { namespaceBelow, objectLink } from "/page/object_table.js";
 import { panel } from "/page/panel.js";
 import { href } from "/page/router.js";
 import { badge, describeError, note, table } from "/page/widgets.js";
@@ -25,11 +25,19 @@ async function survey(kind, namespace) {
 }
 
 const PROBLEM_COLUMNS = [
-  { title: "Object", class: "name", cell: ({ kind, metadata }) => [h("span", { class: "muted" }, kind.name), " ", objectLink(kind, metadata)] },
+  { title: "Object", class: "name", cell: ({ kind, metadata }) =>
+    [h("span", { class: "muted" }, kind.name), " ", objectLink(kind, metadata), namespaceBelow(metadata.namespace)] },
   { title: "Namespace", class: "optional muted", cell: ({ metadata }) => metadata.namespace },
   { title: "Status", cell: badge },
   { title: "Detail", class: "optional text", cell: ({ detail }) => detail },
 ];
+
+// Nothing is called free of problems unless all of it was checked, and there was something to check.
+function withoutProblems(surveys, namespace) {
+  const scope = namespace ? ` in the namespace ${namespace}` : "";
+  if (surveys.some(({ error, checked, total }) => error || checked < total)) return `No problems in the objects that were checked${scope}.`;
+  return surveys.some(({ total }) => total > 0) ? `No problems found${scope}.` : `There are no workloads${scope}.`;
+}
 
 function workloads(surveys, namespace) {
   const listLink = (kind, query, ...content) => h("a", { href: href([kind.plural], { namespace, ...query }) }, content);
@@ -38,15 +46,18 @@ function workloads(surveys, namespace) {
   const all = surveys.flatMap((each) => each.problems);
   const problems = ["bad", "warn"].flatMap((level) => all.filter((problem) => problem.level === level));
   const partial = surveys.filter(({ checked, total }) => checked < total);
-  const failed = surveys.filter(({ error }) => error);
+  const forbidden = surveys.filter(({ error }) => error?.forbidden);
+  const failed = surveys.filter(({ error }) => error && !error.forbidden);
   return [
     h("div", { class: "counts" }, surveys.map(tile)),
     problems.length > 0
       ? table(PROBLEM_COLUMNS, problems.slice(0, MAX_SHOWN), ({ metadata }) => metadata.uid)
-      : note(partial.length + failed.length > 0 ? "No problems in the objects that were checked." : "No problems found."),
+      : note(withoutProblems(surveys, namespace)),
     problems.length > MAX_SHOWN &&
       note(`${count(problems.length - MAX_SHOWN)} more need attention: `, problemLinks(surveys.filter((each) => each.problems.length > 0)), "."),
     partial.length > 0 && note(`Only the first ${MAX_CHECKED} of each kind were checked. Check more: `, problemLinks(partial), "."),
+    forbidden.length > 0 && note(`You have no permission to list ${forbidden.map(({ kind }) => kind.title).join(", ")}.`),
+    namespace && note("Nodes and other namespaces were not checked. ", h("a", { href: href([]) }, "Check all")),
     failed.map(({ kind, error }) => h("p", { class: "notice warn" }, `${kind.title} were not checked. ${describeError(error)}`)),
   ];
 }
@@ -54,7 +65,7 @@ function workloads(surveys, namespace) {
 export function workloadsPanel(namespace, signal) {
   return panel({
     id: "workloads", title: namespace ? `Workloads in ${namespace}` : "Workloads", signal, intervalMs: INTERVAL_MS,
-    deniedHint: namespace ? "" : "Enter a namespace above.",
+    spansNamespaces: !namespace,
     view: (surveys) => workloads(surveys, namespace),
     async load() {
       const kinds = KINDS.filter((kind) => kind.namespaced || !namespace);

@@ -8,14 +8,13 @@ import os
 import random
 import re
 import socket
-import threading
 import time
 import unittest
 import urllib.parse
 
-from cluster import CONTROLLER_MANAGER, ClusterError
+from cluster import CONTROLLER_MANAGER
 from tests.e2e.operations.staged_load import WEBHOOKS, add_slow_webhook
-from tests.e2e.web_ui.browser import Browser
+from tests.e2e.web_ui.browser_case import IN_SYNC, STUCK, BrowserTest, binding, pod
 from tests.lib import http1
 from tests.lib.api import BINDINGS, CORE, Api
 from tests.lib.cluster import ClusterTest
@@ -30,85 +29,10 @@ PICTURES = os.path.join(ROOT, "docs", "pictures")
 # The values of a chart's series.
 CHART = """(Chart.getChart(document.querySelector("#{} canvas"))?.data.datasets.find((each) => each.label === "{}")?.data ?? [])
     .map((point) => point.y)"""
-IN_SYNC = "3 of 3 in sync"
-# New pods fit on no node, while the old ones stay ready.
-STUCK = json.dumps({"spec": {"progressDeadlineSeconds": 1, "template": {"spec": {"nodeSelector": {"disk": "ssd"}}}}})
 
 
 def get(url, accept="*/*"):
     return http1.get(url, headers={"Accept": accept})
-
-
-def binding(name, kind, role, subject):
-    return {"metadata": {"name": name}, "roleRef": {"kind": kind, "name": role}, "subjects": [subject]}
-
-
-def pod(name, **spec):
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
-            "spec": {"containers": [{"name": "app", "image": "app:1"}], **spec}}
-
-
-class BrowserTest(ClusterTest):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.api, cls.etcd = cls.cluster.api(), cls.cluster.gateway()
-        cls.browser = Browser()
-        cls.addClassCleanup(cls.browser.close)
-
-    def open(self, url, **options):
-        page = self.browser.open(url, **options)
-        self.addCleanup(page.close)
-        return page
-
-    def reads(self, page, selector, pattern):
-        """Waits until the text that a user sees there matches."""
-        def look():
-            look.text = page.text(selector)
-            return re.search(pattern, look.text)
-        try:
-            return wait_for("it", look)
-        except ClusterError:
-            return self.fail(f"{selector} never matched {pattern!r}. At last it was:\n{look.text}")
-
-    def click(self, page, text):
-        page.wait(f"the link {text}", f"""[...document.querySelectorAll("a")]
-            .filter((link) => new RegExp({json.dumps(text)}).test(link.textContent)).some((link) => link.click() ?? true)""")
-
-    def enter(self, page, field, text):
-        page.run(f"document.querySelector('input[name={field}]').select()")
-        page.ask("Input.insertText", text=text)
-        page.press("Enter")
-
-    def move_leader(self):
-        """Returns the new leader's name."""
-        old = self.cluster.leader()
-        new = (old + 1) % 3
-        member = self.cluster.gateway(new).must("maintenance/status")["header"]["member_id"]
-        self.cluster.gateway(old).must("maintenance/transfer-leadership", {"targetID": member})
-        return self.cluster.members[new].name
-
-    def repeat(self, work):
-        """Calls `work` on a thread until the returned function is called, or the test ends."""
-        done = threading.Event()
-
-        def loop():
-            while not done.is_set():
-                work()
-
-        def stop():
-            done.set()
-            thread.join()
-        thread = threading.Thread(target=loop)
-        thread.start()
-        self.addCleanup(stop)
-        return stop
-
-    def is_clean(self, page, url):
-        """The console is empty, and nobody else was asked for anything."""
-        self.assertEqual(page.complaints, [])
-        self.assertGreater(len(page.requests), 5)
-        self.assertEqual([request for request in page.requests if not request.startswith(url + "/")], [])
 
 
 class PageTest(BrowserTest):
@@ -117,7 +41,7 @@ class PageTest(BrowserTest):
     def test_shows_the_leader_and_the_members(self):
         url = self.cluster.api_url(0)
         page = self.open(url)
-        leader = self.reads(page, "#state", f"^Leader (m.) · {IN_SYNC}$")[1]
+        leader = self.reads(page, "#state", f"^Leader (m.) · {IN_SYNC}")[1]
         self.assertEqual(leader, self.cluster.members[self.cluster.leader()].name)
         version = pintle("--version").stdout
         release, commit = re.search(r"pintle-(.+)\+(.+)", version).groups()
@@ -220,8 +144,8 @@ class PageTest(BrowserTest):
         member = self.cluster.gateway(1).must("maintenance/status")["header"]["member_id"]
         self.cluster.gateway(1).must("maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
         self.addCleanup(self.cluster.etcdctl, "alarm", "disarm")
-        self.reads(page, "#alerts", r"Alarm NOSPACE, raised by m2: .*then run etcdctl alarm disarm")
-        self.reads(page, "#state .badge.bad", IN_SYNC)
+        self.reads(page, "#alerts", r"Alarm NOSPACE, raised by m2: .*Run etcdctl alarm disarm")
+        self.reads(page, "#state .badge.bad", "alert")
         self.cluster.etcdctl("alarm", "disarm")
         self.reads(page, "#alerts", r"(?s)^(?!.*NOSPACE)")
 
@@ -332,7 +256,7 @@ class PageTest(BrowserTest):
         self.click(page, "^Overview$")
         self.reads(page, "#workloads", r"Deployment my-app\s+default\s+Rollout stuck")
         self.click(page, "^Services$")
-        self.reads(page, "#list", r"my-app\s+ClusterIP\s+[\d.]+\s+80/TCP")
+        self.reads(page, "#list", r"my-app\s+default\s+ClusterIP\s+[\d.]+\s+80/TCP")
         self.click(page, "^my-app$")
         self.reads(page, "#endpoints", "3 of 3 endpoints ready")
         self.is_clean(page, url)
@@ -466,15 +390,6 @@ class SignInTest(BrowserTest):
     secure = True
     members = 1
 
-    def link(self, *arguments):
-        done = pintle("web-ui", f"--keyring={self.cluster.keyring(0)}", f"--server={self.api.url}", *arguments)
-        self.assertEqual(done.stderr, "")
-        return done.stdout.strip()
-
-    def sign_out(self, page):
-        page.run("document.querySelector('#sign-out').click()")
-        self.reads(page, "#state", "Not signed in")
-
     def start_kubelet(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Kubelet)
         certificate = Authority(self.folder, "kubelets").sign("kubelet", "kubelet", "IP:127.0.0.1")
@@ -533,11 +448,10 @@ class SignInTest(BrowserTest):
             shop = pod(f"shop-{namespace}", nodeName="n1", initContainers=[{"name": "setup", "image": "setup:1"}])
             self.api.create(f"/api/v1/namespaces/{namespace}/pods", shop)
         page = self.open(self.link("--user=jane", "--group=dev"))
-        self.reads(page, "#alerts", 'Member status is not available: .*"jane" cannot get path "/page/overview"')
-        self.reads(page, "#workloads", 'Error 403: .*"jane" cannot list.* Enter a namespace above')
+        self.reads(page, "#workloads", "Enter your namespace above")
         self.assertEqual(page.text("#members") + page.text("#throughput"), "")
         self.enter(page, "q", "shop")
-        self.reads(page, "#search", "Error 403")
+        self.reads(page, "#search", "Enter your namespace above")
         self.enter(page, "namespace", "dev")
         self.reads(page, "#search", r"(?s)1 match in Pods\..*Deployments were not searched. Error 403.*shop-dev")
         self.assertNotIn("shop-default", page.text())
@@ -553,7 +467,7 @@ class SignInTest(BrowserTest):
             .dispatchEvent(new Event("change", {bubbles: true}))""")
         self.reads(page, "#logs pre", "/shop-dev/setup")
         self.api.delete("/api/v1/namespaces/dev/pods/shop-dev?gracePeriodSeconds=0")
-        self.reads(page, "#details", r'Error 404: pods "shop-dev" not found\s*$')
+        self.reads(page, "#details", "This Pod does not exist in the namespace dev")
         self.sign_out(page)
 
     def test_kubectl_gets_a_link_too(self):
@@ -673,7 +587,7 @@ class Pictures(BrowserTest):
         time.sleep(50)
         for name, route, options in (("page", "", {"width": 1280, "height": 800}),
                                      ("page-phone", "", {"width": 375, "height": 778, "dark": True}),
-                                     ("page-details", "deployments/shop?namespace=default", {"width": 1280, "height": 1120})):
+                                     ("page-details", "deployments/default/shop", {"width": 1280, "height": 1120})):
             page = self.open(f"{self.cluster.api_url(member)}/#/{route}", **options)
             self.reads(page, "#state", IN_SYNC)
             self.reads(page, "#view", r"(?s)^(?!.*(Loading|Counting)).*Rollout stuck")

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "server/activity/key_tally.h"
 #include "server/activity/member_report.h"
@@ -29,10 +30,65 @@ using testing::ElementsAre;
 
 constexpr Clock::time_point kStart{std::chrono::hours(1)};
 
-TEST(Printable, LeavesOnlyPlainAscii) {
-  EXPECT_EQ(Printable("a b/\x1b[2J\n\x9b`\\\xe2\x80\xae"),
-            R"(a b/\x1b[2J\x0a\x9b\x60\x5c\xe2\x80\xae)");
-  EXPECT_EQ(Printable(std::string(1000, 'k')), std::string(kMaxNameBytes, 'k') + "...");
+TEST(Printable, KeepsEveryScript) {
+  for (const char* text :
+       {"ключ/鍵/열쇠/שלום", "e\u0301", "हिन्दी", "می\u200cخواهم", "👩\u200d💻", "<b>"})
+    EXPECT_EQ(Printable(text), text);
+}
+
+TEST(Printable, EscapesWhatIsInvisibleOrInvalid) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"a b/\x1b[2J\n\x7f`\\", R"(a b/\x1b[2J\x0a\x7f\x60\x5c)"},
+      {"\xc2\x9b", R"(\xc2\x9b)"},                        // a terminal's CSI
+      {{'\xe2', '\x80', '\xae'}, R"(\xe2\x80\xae)"},      // right-to-left override
+      {"\u2028\u00a0", R"(\xe2\x80\xa8\xc2\xa0)"},        // a line separator, and a space
+      {"a\u200d\u3164", R"(a\xe2\x80\x8d\xe3\x85\xa4)"},  // both would look like "a"
+      {"\xd0я\x9b\xff", R"(\xd0я\x9b\xff)"},
+      {"\xc0\xaf\xe0\x80\xaf", R"(\xc0\xaf\xe0\x80\xaf)"},                   // overlong
+      {"\xed\xa0\x80\xf4\x90\x80\x80", R"(\xed\xa0\x80\xf4\x90\x80\x80)"}};  // no code points
+  for (const auto& [bytes, text] : cases) {
+    EXPECT_EQ(Printable(bytes), text);
+    EXPECT_EQ(PrintableMessage(text), text);
+    EXPECT_EQ(PrintableFromEscaped(absl::CHexEscape(bytes)), text);
+  }
+  EXPECT_EQ(PrintableMessage("`я`\x1b"), R"(`я`\x1b)");
+}
+
+TEST(Printable, CutsBetweenCharacters) {
+  for (size_t left = 0; left <= 4; ++left) {
+    const std::string beginning(kMaxNameBytes - left, 'k');
+    EXPECT_EQ(Printable(beginning + "💻💻"), beginning + (left == 4 ? "💻..." : "..."));
+  }
+}
+
+TEST(ClientTable, RemembersABurstButNoSteadyClient) {
+  ClientTable table;
+  const ClientPtr steady = table.Find(Api::kEtcd, "steady", "");
+  table.Find(Api::kEtcd, "importer", "")->Count(1000, 5000);
+  const auto pass = [&](Clock::time_point now) {
+    steady->Count(2000, 0);
+    table.Rotate(now);
+    return table.Bursts(kReportRows);
+  };
+  EXPECT_TRUE(pass(kStart).empty());
+  const std::vector<ClientTable::Burst> bursts = pass(kStart + ClientTable::kBurstsKept);
+  ASSERT_EQ(bursts.size(), 1);
+  EXPECT_EQ(bursts[0].row.user, "importer");
+  EXPECT_EQ(bursts[0].row.usage[kRequests], 1000);
+  EXPECT_EQ(bursts[0].ended, kStart);
+  EXPECT_TRUE(pass(kStart + ClientTable::kBurstsKept + seconds(1)).empty());
+}
+
+TEST(ClusterTables, TakeAReportWithoutBursts) {
+  const auto older = nlohmann::json::parse(
+      R"({"others": [0, 0, 0, 0], "clients": [], "slowRequests": [], "delays": []})");
+  nlohmann::json newer = older;
+  newer["bursts"] = {{{"requests", 60}, {"bytes", 0}}, {{"requests", 1}, {"bytes", 1'000'000}}};
+  nlohmann::json top;
+  AddClusterTables({{"m1", &older}, {"m2", &newer}}, top);
+  ASSERT_EQ(top["bursts"].size(), 2);
+  EXPECT_EQ(top["bursts"][0]["requests"], 1);
+  EXPECT_EQ(top["bursts"][0]["member"], "m2");
 }
 
 // A few heavy clients among many that come once or twice.
@@ -56,7 +112,7 @@ TEST(ClientTable, KeepsHeavyClientsAndAllCountsBeyondItsLimit) {
     for (unsigned i = 0; i < parts.size(); ++i)
       threads.emplace_back([&, i] { parts[i] = SendRequests(table, i); });
     table.Read(10);
-    table.Rotate();
+    table.Rotate(kStart);
   }
   std::map<std::string, int64_t> exact;
   for (const auto& part : parts) {
@@ -83,9 +139,9 @@ TEST(ClientTable, ForgetsRequestsAfterTwoPeriodsButNotOpenWatches) {
   table.Find(Api::kEtcd, "", "10.0.0.1")->Count(3, 0);
   const ClientPtr watching = table.Find(Api::kEtcd, "", "10.0.0.2");
   watching->AddWatches(2);
-  table.Rotate();
+  table.Rotate(kStart);
   EXPECT_EQ(table.Read(5).rows.size(), 2);
-  table.Rotate();
+  table.Rotate(kStart);
   const ClientTable::Busiest busiest = table.Read(5);
   ASSERT_EQ(busiest.rows.size(), 1);
   EXPECT_EQ(busiest.rows[0].usage, (Usage{0, 0, 0, 2}));
@@ -144,6 +200,7 @@ TEST(KeyTally, FindsTheNamespaceOfEachLayoutOfKeys) {
       {"/registry/example.com/widgets/w", ""},
       {"/registry/minions/node.example.com", ""},
       {"/registry/namespaces/shop", ""},
+      {"/registry/pintle/web-ui/sessions/1", ""},
       {"/registry/", ""},
       {"/other/pods/shop/web", ""}};
   for (const auto& [key, name] : namespaces) EXPECT_EQ(NamespaceOfKey(key), name) << key;

@@ -120,6 +120,26 @@ TEST(Findings, AdviseNoWriteWithoutAQuorum) {
   EXPECT_THAT(FindingsText(alone), HasSubstr("pintle snapshot restore"));
 }
 
+TEST(Findings, AdviseOnlyToDisarmOnceThereIsSpace) {
+  Survey survey = HealthyCluster(3);
+  FactsOf(survey, 0).alarms = {{"NOSPACE", 1}};
+  EXPECT_THAT(FindingsText(survey), testing::EndsWith("now Run `etcdctl alarm disarm`.\n"));
+  FactsOf(survey, 2).used_bytes = 90;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("Delete keys"));
+  FactsOf(survey, 2).used_bytes = 10;
+  FactsOf(survey, 2).disk_full = true;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("free disk space, then"));
+}
+
+TEST(Findings, SuspectACopyOnlyInACommand) {
+  Survey survey = HealthyCluster(3);
+  Lose(survey.members[2]);
+  DetailsOf(survey, 0).links[3] = "";
+  EXPECT_THAT(FindingsText(survey), HasSubstr("stop the copy"));
+  survey.observer = "m1";
+  EXPECT_THAT(FindingsText(survey), Not(HasSubstr("copy")));
+}
+
 TEST(Findings, NameTheSurvivorWithTheNewestLog) {
   Survey survey = HealthyCluster(5);
   for (size_t i = 0; i < 3; ++i) Lose(survey.members[i]);
