@@ -23,7 +23,7 @@ class DamageReports(DamagedMemberTest):
         wait_for("the metric", lambda: self.metric("pintle_store_damaged"))
         self.assertEqual(self.metric("pintle_store_unreadable_records"), 1)
         self.assertEqual(self.metric("pintle_health_findings", topic="corruption", severity="problem"), 1)
-        wait_for("the key", lambda: r'key "secret\x1b[2J\n"' in self.command("status", status=1))
+        wait_for("the key", lambda: r'key "secret\x1b[2J\x0a"' in self.command("status", status=1))
         self.assertRegex(self.command("status", status=1), r"(?s)1 record is unreadable.*current.*pintle salvage")
         self.assertIn("is damaged", http1.get(self.member.client_url + "/page/overview").text)
         self.assertNotIn("secret", http1.get(self.member.peer_url + "/page/member").text)
