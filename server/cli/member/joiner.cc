@@ -141,8 +141,8 @@ absl::StatusOr<Config> ConfigWith(const Installation& installation, const JoinRe
   if (config.name == record.name && std::ranges::all_of(replica::PeerAddressesOf(urls), fits))
     return config;
   return Obstacle(
-      absl::StrCat("the configuration overrides the keyring with the name ", config.name,
-                   " and the URLs ", absl::StrJoin(urls, ",")),
+      absl::StrCat("the configuration sets the name ", config.name, " and the URLs ",
+                   absl::StrJoin(urls, ",")),
       "Remove the name and the advertised URLs from it, or change them to this machine's.");
 }
 
