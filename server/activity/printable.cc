@@ -45,19 +45,18 @@ std::string_view WithoutPartialCharacter(std::string_view bytes) {
   return bytes;
 }
 
-constexpr std::string_view kReservedInNames = "\\`";
-
 }  // namespace
 
 std::string Printable(std::string_view bytes) {
-  if (bytes.size() < kMaxNameBytes) return EscapeInvisible(bytes, kReservedInNames);
-  const std::string_view kept = WithoutPartialCharacter(bytes.substr(0, kMaxNameBytes));
-  return EscapeInvisible(kept, kReservedInNames) + "...";
+  if (bytes.size() < kMaxNameBytes) return PrintableWhole(bytes);
+  return PrintableWhole(WithoutPartialCharacter(bytes.substr(0, kMaxNameBytes))) + "...";
 }
+
+std::string PrintableWhole(std::string_view bytes) { return EscapeInvisible(bytes, "\\`"); }
 
 std::string PrintableFromEscaped(const std::string& escaped) {
   std::string bytes;
-  return EscapeInvisible(absl::CUnescape(escaped, &bytes) ? bytes : escaped, kReservedInNames);
+  return PrintableWhole(absl::CUnescape(escaped, &bytes) ? bytes : escaped);
 }
 
 std::string PrintableMessage(std::string_view text) { return EscapeInvisible(text, ""); }

@@ -16,7 +16,10 @@ inline constexpr size_t kMaxNameBytes = 200;
 // Backslashes are escaped too, and so are backticks, since they mark commands in a finding.
 std::string Printable(std::string_view bytes);
 
-// The same for a text that was published or stored with C's escapes. It is not cut.
+// The same, but never cut.
+std::string PrintableWhole(std::string_view bytes);
+
+// PrintableWhole for a text that was published or stored with C's escapes.
 std::string PrintableFromEscaped(const std::string& escaped);
 
 // For a text that another process has composed. It leaves the results of Printable unchanged.

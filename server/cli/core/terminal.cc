@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/mutex.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/backup/status_text.h"
 #include "server/cli/core/columns.h"
 #include "server/cli/core/report.h"
@@ -117,9 +118,8 @@ std::string ShellWord(std::string_view text) {
   };
   std::string word(text);
   if (!word.empty() && std::ranges::all_of(word, is_plain)) return word;
-  // A key may hold a terminal's escape sequences.
-  if (!std::ranges::all_of(word, absl::ascii_isprint))
-    return StrCat("$'", absl::CEscape(word), "'");
+  // A key may hold a terminal's escape sequences, or characters that hide a part of the command.
+  if (activity::PrintableMessage(word) != word) return StrCat("$'", absl::CEscape(word), "'");
   return StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 

@@ -4,15 +4,17 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "server/activity/printable.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/origin.h"
 #include "server/cli/inspect/inspect.h"
 #include "server/cli/inspect/print_epochs.h"
-#include "server/cli/inspect/printable.h"
 
 namespace pintle::server::cli::inspect {
 namespace {
+
+using activity::Printable;
 
 // One thing in a bucket, as text; false: not what etcd writes.
 bool Describe(std::string_view bucket, std::string_view key, std::string_view value,

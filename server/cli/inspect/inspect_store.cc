@@ -12,10 +12,10 @@
 #include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
+#include "server/activity/printable.h"
 #include "server/cli/client/live_keys.h"
 #include "server/cli/inspect/inspect.h"
 #include "server/cli/inspect/print_epochs.h"
-#include "server/cli/inspect/printable.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/storage/data_dir.h"
@@ -25,6 +25,8 @@
 
 namespace pintle::server::cli::inspect {
 namespace {
+
+using activity::Printable;
 
 absl::StatusOr<std::string> FindStore(storage::FileSystem& files, const std::string& path,
                                       std::ostream& out, bool& intact) {

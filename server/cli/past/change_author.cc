@@ -1,6 +1,6 @@
 #include "server/cli/past/change_author.h"
 
-#include "server/cli/inspect/printable.h"
+#include "server/activity/printable.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -48,10 +48,10 @@ AuthorRole ChangeAuthor::role() const {
 }
 
 std::string ChangeAuthor::Text() const {
-  const std::string text = inspect::Printable(name());
+  const std::string text = activity::Printable(name());
   return impersonator.empty() || impersonator == name()
              ? text
-             : inspect::Printable(impersonator) + " as " + (text.empty() ? "anonymous" : text);
+             : activity::Printable(impersonator) + " as " + (text.empty() ? "anonymous" : text);
 }
 
 }  // namespace pintle::server::cli

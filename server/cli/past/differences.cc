@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "object/dotted_path.h"
+#include "server/activity/printable.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -43,7 +43,7 @@ std::string ExcerptOfValue(const std::string& value, const std::string& other) {
 }  // namespace
 
 std::string FieldDifference::Text() const {
-  return absl::StrCat(absl::CHexEscape(path), ": ", before.value_or("(none)"), " -> ",
+  return absl::StrCat(activity::PrintableWhole(path), ": ", before.value_or("(none)"), " -> ",
                       after.value_or("(none)"));
 }
 

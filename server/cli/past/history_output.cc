@@ -13,8 +13,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/inspect/printable.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -28,8 +28,8 @@ std::string WordForChange(ChangeKind kind) {
 // An object as `pintle undo` takes it, so its name is not cut.
 std::string SubjectOfChange(const ChangeHeader& change, const ObjectKeys& keys) {
   const std::optional<ObjectKey> object = keys.Parse(change.key);
-  return object ? absl::CHexEscape(StrCat(object->Type(), "/", object->name))
-                : "key " + inspect::Printable(change.key);
+  return object ? activity::PrintableWhole(StrCat(object->Type(), "/", object->name))
+                : "key " + activity::Printable(change.key);
 }
 
 std::string UndoCommandOf(const ChangeGroup& group) {
@@ -77,7 +77,7 @@ class HistoryTable {
       for (const std::string& detail : Details(*rows[i])) StrAppend(&text, "    ", detail, "\n");
       const ChangeGroup* const group = rows[i]->group.get();
       if (group == nullptr || (i + 1 < rows.size() && rows[i + 1]->group.get() == group)) continue;
-      const std::string name = inspect::Printable(group->first.author.command);
+      const std::string name = activity::Printable(group->first.author.command);
       StrAppend(&text, "    to reverse ", name.empty() ? "that" : "this " + name, ": ",
                 UndoCommandOf(*group), "\n");
     }
@@ -90,7 +90,7 @@ class HistoryTable {
     if (row.change.author.source == ChangeAuthor::Source::kLeaseExpiry) return "-";
     if (form_ == History::Form::kChanges) return "unknown";
     return row.field_manager.empty() ? "-"
-                                     : "field manager " + inspect::Printable(row.field_manager);
+                                     : "field manager " + activity::Printable(row.field_manager);
   }
 
   std::string ChangeCell(const HistoryRow& row) const {
@@ -108,10 +108,10 @@ class HistoryTable {
                                       AuthorCell(row)};
     if (change.time != absl::InfiniteFuture())
       cells[1] = (change.is_time_known ? "" : "before ") + archive::TimeText(change.time);
-    if (form_ == History::Form::kLastChanges) cells.push_back(inspect::Printable(change.key));
+    if (form_ == History::Form::kLastChanges) cells.push_back(activity::Printable(change.key));
     if (form_ != History::Form::kChanges) return cells;
     const std::string_view name_space = keys_.Parse(change.key).value_or(ObjectKey()).name_space;
-    cells.push_back(name_space.empty() ? "-" : inspect::Printable(name_space));
+    cells.push_back(name_space.empty() ? "-" : activity::Printable(name_space));
     cells.push_back(SubjectOfChange(change, keys_));
     return cells;
   }
@@ -142,12 +142,12 @@ class HistoryTable {
   std::vector<std::string> Details(const HistoryRow& row) const {
     std::vector<std::string> lines = FieldLines(row);
     if (row.value)
-      lines.push_back(shows_values_ ? absl::CHexEscape(*row.value)
-                                    : inspect::Printable(*row.value));
-    if (!row.problem.empty()) lines.push_back(absl::CHexEscape(row.problem));
+      lines.push_back(shows_values_ ? activity::PrintableWhole(*row.value)
+                                    : activity::Printable(*row.value));
+    if (!row.problem.empty()) lines.push_back(activity::PrintableWhole(row.problem));
     if (form_ == History::Form::kChanges && !row.field_manager.empty() &&
         row.change.kind == ChangeKind::kEdited)
-      lines.push_back("field manager: " + inspect::Printable(row.field_manager));
+      lines.push_back("field manager: " + activity::Printable(row.field_manager));
     if (const auto& cause = row.cause) {
       lines.push_back(StrCat("because ", SubjectOfChange(*cause, keys_), " was ",
                              WordForChange(cause->kind),
@@ -156,7 +156,7 @@ class HistoryTable {
     }
     std::map<ChangeKind, std::vector<std::string>> counts;
     for (const auto& [what, count] : row.consequence_counts)
-      counts[what.first].push_back(StrCat(inspect::Printable(what.second), " (", count, ")"));
+      counts[what.first].push_back(StrCat(activity::Printable(what.second), " (", count, ")"));
     for (const auto& [kind, types] : counts)
       lines.push_back(StrCat("then ", WordForChange(kind), ": ", object::Join(types, ", ")));
     return lines;
@@ -228,7 +228,7 @@ std::string HistoryText(const History& history, const ObjectKeys& keys, bool sho
   // Custom resources of several groups may match one name.
   std::map<std::string, std::vector<const HistoryRow*>> by_heading;
   for (const HistoryRow& row : history.rows)
-    by_heading[history.form == History::Form::kVersions ? inspect::Printable(row.change.key) + "\n"
+    by_heading[history.form == History::Form::kVersions ? activity::Printable(row.change.key) + "\n"
                                                         : ""]
         .push_back(&row);
   std::string text = history.rows.empty() ? "No changes match.\n" : "";

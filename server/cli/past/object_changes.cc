@@ -14,8 +14,8 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/inspect/printable.h"
 #include "server/cli/past/cause_finder.h"
 #include "server/cli/past/object_facts.h"
 #include "server/cli/past/recent_map.h"
@@ -149,7 +149,7 @@ std::vector<std::string> NotesOnWindow(const Past& past, const Selection& select
     if (selection.since && selection.since->time > dropped.last_time) continue;
     notes.push_back(StrCat("A restore or a recovery dropped the revisions ", dropped.after + 1,
                            " to ", dropped.through, ". To read them, add --series ",
-                           inspect::Printable(dropped.series), "."));
+                           activity::Printable(dropped.series), "."));
   }
   if (reaches_end) {
     notes.push_back(StrCat("The ", past.name(), " ends with ",
@@ -248,7 +248,7 @@ std::string OtherPrefixesAdvice(const std::set<std::string>& prefixes) {
   if (prefixes.empty()) return "";
   std::vector<std::string> named;
   for (const std::string& prefix : prefixes) {
-    if (named.size() < kMaxNamed) named.push_back(inspect::Printable(prefix));
+    if (named.size() < kMaxNamed) named.push_back(activity::Printable(prefix));
   }
   if (prefixes.size() > kMaxNamed)
     named.push_back(StrCat("and ", prefixes.size() - kMaxNamed, " more"));

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "object/model/kinds/resource.h"
-#include "server/cli/inspect/printable.h"
+#include "server/activity/printable.h"
 #include "server/kube/meta/model.h"
 
 namespace pintle::server::cli {
@@ -62,7 +62,7 @@ absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::str
 Target Target::OfKey(std::string key, bool is_prefix) {
   Target target;
   target.text_ =
-      absl::StrCat(is_prefix ? "the prefix \"" : "the key \"", inspect::Printable(key), "\"");
+      absl::StrCat(is_prefix ? "the prefix \"" : "the key \"", activity::Printable(key), "\"");
   target.key_ = std::move(key);
   target.is_prefix_ = is_prefix;
   return target;

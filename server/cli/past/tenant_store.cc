@@ -14,9 +14,9 @@
 #include "base/status_macros.h"
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
+#include "server/activity/printable.h"
 #include "server/archive/reader/fold.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/inspect/printable.h"
 #include "server/cli/past/object_changes.h"
 
 namespace pintle::server::cli {
@@ -68,7 +68,7 @@ absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const ObjectKeys& k
   PINTLE_RETURN_IF_ERROR(VisitStoredChanges(whole, look));
   if (has_objects) return absl::OkStatus();
   others.erase("");
-  const std::string text = "found no objects under " + inspect::Printable(keys.prefix());
+  const std::string text = "found no objects under " + activity::Printable(keys.prefix());
   if (!keys.is_default())
     return base::WithAdvice(absl::NotFoundError(text), OtherPrefixesAdvice(others));
   if (!others.empty()) Warn(text + ". " + OtherPrefixesAdvice(others));

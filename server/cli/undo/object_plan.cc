@@ -4,7 +4,7 @@
 
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/inspect/printable.h"
+#include "server/activity/printable.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {
@@ -62,7 +62,7 @@ std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const nlohmann::json&
 std::string ObjectPlan::Label(const nlohmann::json& object) const {
   const std::string_view name_space = Str(object, "metadata.namespace");
   if (!spans_namespaces || name_space.empty()) return LabelOf(object);
-  return StrCat(LabelOf(object), " in ", inspect::Printable(name_space));
+  return StrCat(LabelOf(object), " in ", activity::Printable(name_space));
 }
 
 }  // namespace pintle::server::cli

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "object/dotted_path.h"
 #include "object/model/kinds/resource.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/kube/meta/model.h"
 
 namespace pintle::server::cli {
@@ -129,7 +129,7 @@ bool IsKind(const nlohmann::json& object, std::string_view kind) {
 }
 
 std::string LabelOf(const nlohmann::json& object) {
-  return absl::CHexEscape(StrCat(Str(object, "kind"), "/", Str(object, "metadata.name")));
+  return activity::PrintableWhole(StrCat(Str(object, "kind"), "/", Str(object, "metadata.name")));
 }
 
 bool IsBeingDeleted(const nlohmann::json& object) {

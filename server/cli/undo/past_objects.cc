@@ -9,8 +9,8 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/inspect/printable.h"
 #include "server/cli/undo/object_rules.h"
 #include "server/cli/undo/plan/planner.h"
 
@@ -124,8 +124,9 @@ class PastObjectsBuilder {
   absl::Status AddUnreadable(const UndoChoice& choice, const ObjectKey& key) {
     const std::string problem(choice.version->problem.message());
     const bool is_left = !choice.why_left.empty();
-    Note(is_left ? StrCat(inspect::Printable(choice.life->key), " is left alone: ", choice.why_left)
-                 : "left out: " + problem);
+    Note(is_left
+             ? StrCat(activity::Printable(choice.life->key), " is left alone: ", choice.why_left)
+             : "left out: " + problem);
     const bool is_written = choice.is_lost || choice.is_unwanted ||
                             (plan_.request.overwrites && choice.basis != nullptr);
     if (is_left || (!is_written && scope_.selector.has_later_changes)) return absl::OkStatus();
@@ -194,7 +195,7 @@ absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, Li
   report.misses_changes = scope.misses_changes || !scope.left_out.empty();
   if (!scope.left_out.empty()) {
     plan.warnings.push_back(StrCat(
-        "plain keys such as ", inspect::Printable(*scope.left_out.begin()),
+        "plain keys such as ", activity::Printable(*scope.left_out.begin()),
         " are left out. For those, run: ", request.Again({"--only", "--exclude"}, "--prefix ''")));
     if (choices.empty()) return false;
   }

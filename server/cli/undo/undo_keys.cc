@@ -11,8 +11,8 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/activity/printable.h"
 #include "server/cli/client/live_keys.h"
-#include "server/cli/inspect/printable.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -132,7 +132,7 @@ void ReportKeys(const std::shared_ptr<PlannedKeys>& keys, Client& live, UndoRepo
   std::map<std::string, std::vector<PlannedKey*>, std::greater<>> writes;  // "put" comes first
   std::map<UndoAction, int> counts;
   for (auto& [name, key] : *keys) {
-    key.label = inspect::Printable(name);
+    key.label = activity::Printable(name);
     if (++counts[key.action] > kMaxRowsPerAction && key.action != UndoAction::kLeave)
       key.group = "other keys";
     rows.push_back(&key);

@@ -6,9 +6,9 @@
 #include <tuple>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/cli/core/report.h"
 #include "server/cli/past/history_output.h"
 
@@ -78,7 +78,7 @@ void UndoReport::PrintPlan() const {
     const UndoRow& row = *listed[line - 2];
     for (const FieldDifference& field : row.fields) StrAppend(&text, "\n    ", field.Text());
     for (const auto& [path, note] : row.conflicts)
-      StrAppend(&text, "\n    ", absl::CHexEscape(path), ": ", note);
+      StrAppend(&text, "\n    ", activity::PrintableWhole(path), ": ", note);
     if (const std::string command = Advice(row, row.action); !command.empty())
       StrAppend(&text, "\n    to restore it anyway, run: ", command);
   }

@@ -1,12 +1,13 @@
 """`pintle history` for a window: what it lists, folds, leaves out and hides."""
 
 import json
+import re
 from collections import Counter
 from typing import Any
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import POD, UndoTest, item, path_of
-from tests.lib.processes import main, run
+from tests.lib.processes import BINARY, main, run
 
 Json = dict[str, Any]
 COLLECTOR = "system:serviceaccount:kube-system:generic-garbage-collector"
@@ -168,6 +169,19 @@ class PlainKeys(ArchiveTest):
         self.assertIn("found no version", self.pintle("history", "deplyments", "--since=1h", status=1))
         for wrong in ("--by=alice", "--since=1h --until=2h", "--since=latest", "--since=1h --kind=a/b", "--since=1h -o yaml"):
             self.pintle("history", *wrong.split(), status=2)
+
+    def test_keys_in_any_script_are_readable_and_their_commands_can_be_pasted(self) -> None:
+        self.start()
+        for key, shown, word in (("/ключ 鍵'مفتاح", "/ключ 鍵'مفتاح", r"'/ключ 鍵'\''مفتاح'"),
+                                 ("/я\u202e`", r"/я\xe2\x80\xae\x60", r"$'/\321\217\342\200\256`'")):
+            self.wait_archived(put(self.cluster, key, "было"))
+            self.assertIn(f"  {shown}\n", self.pintle("history", "--prefix=/"))
+            self.assertEqual(json.loads(self.pintle("history", f"--etcd-key={key}", "--json"))["changes"][0]["key"], key)
+            advice = self.pintle("undo", f"--etcd-key={key}", status=1).partition("run: pintle ")[2].splitlines()[0]
+            self.assertIn(word, advice)
+            self.assertRegex(run("bash", "-c", f'"{BINARY}" {advice}').stdout, rf"(?s)^{re.escape(shown)}\n.*\n    было\n")
+            self.cluster.etcdctl("del", key)
+            self.assertRegex(self.pintle("undo", f"--etcd-key={key}"), f"create +{re.escape(shown)}")
 
     def test_an_edit_hides_only_what_it_can_cause(self) -> None:
         def store(kind: str, name: str, owner: Json | None = None, metadata: Json | None = None, **fields: Json) -> Json:

@@ -11,7 +11,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/inspect/printable.h"
+#include "server/activity/printable.h"
 #include "server/cli/undo/apply/object_order.h"
 #include "server/cli/undo/apply/object_writer.h"
 #include "server/cli/undo/apply/volume_plan.h"
@@ -89,7 +89,7 @@ class ObjectPlanner {
 
   static void Skip(PlannedObject& planned, std::string why) {
     planned.action = UndoAction::kSkip;
-    planned.group = inspect::Printable(Str(planned.outline(), "kind"));
+    planned.group = activity::Printable(Str(planned.outline(), "kind"));
     planned.note = std::move(why);
     planned.is_partial = false;
   }

@@ -11,8 +11,8 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
+#include "server/activity/printable.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/inspect/printable.h"
 #include "server/cli/past/object_changes.h"
 #include "server/cli/past/object_facts.h"
 #include "server/cli/undo/object_rules.h"
@@ -366,8 +366,8 @@ class UndoScopeReader {
       if (!life.deletion || scope_.members.contains(key) || life.last->lease ||
           !life.last->problem.ok() || life.last->is_skipped)
         continue;
-      missed.emplace(life.deletion->revision,
-                     decoder_ == nullptr ? inspect::Printable(key) : LabelOf(life.last->outline()));
+      missed.emplace(life.deletion->revision, decoder_ == nullptr ? activity::Printable(key)
+                                                                  : LabelOf(life.last->outline()));
     }
     if (missed.empty()) return absl::OkStatus();
     scope_.misses_changes |= is_burst;
