@@ -17,7 +17,7 @@ const withDetail = (main, detail) => [main, detail && h("span", { class: "muted 
 
 function clientOf({ api, user, host, address, userAgent }) {
   host ??= address.replace(/:\d+$/, "");
-  return h("span", { title: `${address} ${userAgent}` }, !user ? host : api === "etcd" ? `${user}@${host}` : user);
+  return h("span", { title: `${address} ${userAgent}` }, inKeyOrder(!user ? host : api === "etcd" ? `${user}@${host}` : user));
 }
 
 const rowsCard = (id, title, aside, rows, columns, empty) =>

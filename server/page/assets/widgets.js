@@ -10,8 +10,9 @@ export const card = (id, title, aside, ...content) =>
   h("section", { id }, h("div", { class: "heading" }, h("h2", {}, title), aside && h("span", { class: "age" }, aside)), content);
 
 // For a text with keys in it. Without this, a word in a right-to-left script would change places with the segment after it.
+// The words of one segment stay together, and so do a letter and its combining marks.
 export const inKeyOrder = (text) =>
-  text.split(/(\P{ASCII}+(?: \P{ASCII}+)*)/u).map((part, i) => (i % 2 === 1 ? h("bdi", {}, part) : part));
+  text.split(/((?!\p{M})\P{ASCII}+(?:[ _-]\P{ASCII}+)*)/u).map((part, i) => (i % 2 === 1 ? h("bdi", {}, part) : part));
 
 export const describeError = ({ status, message }) => (status ? `Error ${status}: ${message}` : message);
 

@@ -51,6 +51,23 @@ class PlainStoreTest(BrowserTest):
             for command in ("top", "status"):
                 wait_for(f"{text} in pintle {command}", lambda command=command, text=text: text in self.command(command))
 
+    def test_marks_stay_with_their_letters_and_words_with_their_segment(self):
+        self.etcd.put("/cafe\u0301/1\ufe0f\u20e3/שלום-עולם/7", "x")
+        self.reads(self.page, "#keys", "/cafe\u0301/1\ufe0f\u20e3/")
+        self.assertEqual(self.page.run("""[...document.querySelectorAll("#keys bdi")]
+            .filter((part) => part.parentNode.textContent.startsWith("/cafe")).map((part) => part.textContent)"""), ["שלום-עולם"])
+
+    def test_a_stack_of_marks_stays_in_its_row(self):
+        self.etcd.put("a" + "\u0301" * 90, "x")
+        self.reads(self.page, "#keys", "a\u0301")
+        self.assertEqual(self.page.run("getComputedStyle(document.querySelector('#keys td')).overflowY"), "hidden")
+
+    def test_a_variation_selector_cannot_hide_in_a_key(self):
+        emoji_and_name = "\u2764\ufe0f\u200d\U0001f525/\u845b\U000e0100"
+        self.etcd.put("a\ufe00\u180b\u17b4b/" + emoji_and_name, "x")
+        self.reads(self.page, "#keys", "b/\u2764")
+        self.assertIn(r"a\xef\xb8\x80\xe1\xa0\x8b\xe1\x9e\xb4b/" + emoji_and_name, self.page.text("#keys"))
+
     def test_hostile_keys_stay_text(self):
         hostile = "<b>я</b>`rm`\u202e\u2066\x1b[2J\x9b\n".encode() + b"\xd1\xff"
         shown = r"<b>я</b>\x60rm\x60\xe2\x80\xae\xe2\x81\xa6\x1b[2J\xc2\x9b\x0a\xd1\xff"
@@ -64,7 +81,7 @@ class PlainStoreTest(BrowserTest):
         self.assertNotIn("rm", self.page.text("#alerts code").split())
         for command in ("top", "status"):
             output = wait_for("the key", lambda command=command: shown in (text := self.command(command)) and text)
-            self.assertTrue(output.replace("\n", "").isprintable(), output)
+            self.assertTrue(re.sub("[\n\u200d]", "", output).isprintable(), output)  # another test's emoji has a joiner
 
     def test_the_alarm_of_a_store_that_has_been_freed_only_needs_disarming(self):
         wait_for("the quota", lambda: self.etcd.request("kv/put", {"key": encoded("log"), "value": "eHh4" * 50_000})[0] != 200)
@@ -155,6 +172,12 @@ class SignedInTest(BrowserTest):
         page = self.sign_in("--user=joe", "--group=staff")
         self.reads(page, "#clients", "Only an administrator")
         self.assertNotIn("password-of-ann", page.text() + page.run("fetch('/page/overview').then((response) => response.text())"))
+
+    def test_the_parts_of_a_users_name_keep_their_order(self):
+        page = self.sign_in("--user=דנה:7", "--group=system:masters")
+        page.run("setInterval(() => fetch('/api/v1/nodes'), 50)")  # to be among the busiest
+        self.reads(page, "#clients", "דנה:7")
+        self.assertIn("דנה", page.text("#clients bdi").splitlines())
 
     def test_sessions_are_no_namespace(self):
         page = self.sign_in()
