@@ -5,7 +5,7 @@ import { count, plural } from "/page/format.js";
 import { OBJECT_KINDS } from "/page/kinds.js";
 import { objectLink } from "/page/object_table.js";
 import { panel } from "/page/panel.js";
-import { describeError, note, table } from "/page/widgets.js";
+import { failedKinds, note, table } from "/page/widgets.js";
 
 const INTERVAL_MS = 30000;
 
@@ -20,12 +20,11 @@ function matches({ kind, total, items }) {
 }
 
 function results(kinds) {
-  const failed = kinds.filter(({ error }) => error);
   const searched = kinds.filter(({ error }) => !error);
   const total = searched.reduce((sum, result) => sum + result.total, 0);
   return [
     note(`${plural(total, "match", "matches")} in ${searched.map(({ kind }) => kind.title).join(", ")}.`),
-    failed.map(({ kind, error }) => h("p", { class: "notice warn" }, `${kind.title} were not searched. ${describeError(error)}`)),
+    failedKinds(kinds, "searched"),
     searched.filter((result) => result.total > 0).map(matches),
   ];
 }

@@ -16,6 +16,16 @@ export const inKeyOrder = (text) =>
 
 export const describeError = ({ status, message }) => (status ? `Error ${status}: ${message}` : message);
 
+// For a view of several kinds. `results`: [{kind, error}]. `verb`: what was not done with those that failed.
+export function failedKinds(results, verb) {
+  const forbidden = results.filter(({ error }) => error?.forbidden);
+  return [
+    forbidden.length > 0 && note(`You have no permission to list ${forbidden.map(({ kind }) => kind.title).join(", ")}.`),
+    results.filter(({ error }) => error && !error.forbidden)
+      .map(({ kind, error }) => h("p", { class: "notice warn" }, `${kind.title} were not ${verb}. ${describeError(error)}`)),
+  ];
+}
+
 // `columns`: [{title, cell(item), class}]. The class "optional" hides a column on a narrow screen.
 export function table(columns, items, keyOf) {
   const header = h("tr", {}, columns.map((column) => h("th", { scope: "col", class: column.class }, column.title)));

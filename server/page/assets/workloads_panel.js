@@ -7,7 +7,7 @@ import { DaemonSet, Deployment, Job, Node, Pod, Service, StatefulSet } from "/pa
 import { namespaceBelow, objectLink } from "/page/object_table.js";
 import { panel } from "/page/panel.js";
 import { href } from "/page/router.js";
-import { badge, describeError, note, table } from "/page/widgets.js";
+import { badge, failedKinds, note, table } from "/page/widgets.js";
 
 const KINDS = [Node, Deployment, StatefulSet, DaemonSet, Job, Pod, Service];
 const MAX_CHECKED = 200; // of each kind
@@ -46,8 +46,6 @@ function workloads(surveys, namespace) {
   const all = surveys.flatMap((each) => each.problems);
   const problems = ["bad", "warn"].flatMap((level) => all.filter((problem) => problem.level === level));
   const partial = surveys.filter(({ checked, total }) => checked < total);
-  const forbidden = surveys.filter(({ error }) => error?.forbidden);
-  const failed = surveys.filter(({ error }) => error && !error.forbidden);
   return [
     h("div", { class: "counts" }, surveys.map(tile)),
     problems.length > 0
@@ -56,9 +54,8 @@ function workloads(surveys, namespace) {
     problems.length > MAX_SHOWN &&
       note(`${count(problems.length - MAX_SHOWN)} more need attention: `, problemLinks(surveys.filter((each) => each.problems.length > 0)), "."),
     partial.length > 0 && note(`Only the first ${MAX_CHECKED} of each kind were checked. Check more: `, problemLinks(partial), "."),
-    forbidden.length > 0 && note(`You have no permission to list ${forbidden.map(({ kind }) => kind.title).join(", ")}.`),
+    failedKinds(surveys, "checked"),
     namespace && note("Nodes and other namespaces were not checked. ", h("a", { href: href([]) }, "Check all")),
-    failed.map(({ kind, error }) => h("p", { class: "notice warn" }, `${kind.title} were not checked. ${describeError(error)}`)),
   ];
 }
 

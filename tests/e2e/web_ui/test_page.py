@@ -453,7 +453,7 @@ class SignInTest(BrowserTest):
         self.enter(page, "q", "shop")
         self.reads(page, "#search", "Enter your namespace above")
         self.enter(page, "namespace", "dev")
-        self.reads(page, "#search", r"(?s)1 match in Pods\..*Deployments were not searched. Error 403.*shop-dev")
+        self.reads(page, "#search", r"(?s)1 match in Pods\..*no permission to list Deployments.*shop-dev")
         self.assertNotIn("shop-default", page.text())
         self.click(page, "shop-dev")
         self.reads(page, "#details", r"app\s+Waiting")

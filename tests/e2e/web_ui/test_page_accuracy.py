@@ -261,6 +261,9 @@ class SignedInTest(BrowserTest):
         self.reads(page, "#workloads", r"(?s)1\s+Pods.*no permission to list Deployments")
         self.assertEqual(page.text(".notice"), "")
         self.assertIn("need the permission to get /page/overview", page.text())
+        self.enter(page, "q", "web")
+        self.reads(page, "#search", "1 match in Pods")
+        self.assertEqual(page.text(".notice"), "")
 
     def test_lists_show_the_namespace_on_a_phone(self):
         self.api.create(self.namespace("mobile") + "/pods", pod("homeless", nodeSelector={"no": "node"}))
