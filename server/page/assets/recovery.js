@@ -20,7 +20,7 @@ export const command = (program, { type, namespace, name }) =>
 export const recoveryAdvice = (object) => [
   h("p", {}, "If it was deleted, run this on a member's machine to see who did it:"),
   command("pintle history", object),
-  h("p", {}, "This command prints a plan, and brings it back:"),
+  h("p", {}, "This command prints a plan, and brings it back, unless a controller replaces it, as with a Deployment's pods:"),
   command("pintle undo", object),
   note("Without an archive, the history names no users, and ends at the last compaction."),
 ];

@@ -308,7 +308,18 @@ class SignedInTest(BrowserTest):
             self.delete_and_recover(page, path)
             self.reads(page, "#details", "Created")
 
-    def test_so_does_the_owner_of_a_custom_kind(self):
+    def test_it_does_not_promise_a_pod_that_its_controller_replaces(self):
+        pods = self.namespace("replaced") + "/pods"
+        self.deploy("replaced", "web")
+        name = self.api.get(pods)["items"][0]["metadata"]["name"]
+        self.cluster.kubectl("delete", "pod", name, "-n", "replaced")
+        page = self.sign_in(route=f"pods/replaced/{name}")
+        self.reads(page, "#details", "If it was deleted")
+        self.assertIn("unless a controller replaces it", page.text("#details"))
+        undo = page.text("#details pre").splitlines()[-1]
+        self.assertIn("not restored: created again by controllers", self.paste(f"! {undo} 2>&1"))
+
+    def test_the_owner_of_a_custom_kind_comes_with_the_commands_too(self):
         self.api.create(CRDS, box_crd())
         boxes = "/apis/t.example/v1/namespaces/default/boxes"
         self.api.wait_for(boxes)
