@@ -98,7 +98,9 @@ bool IsExtended(const TokenWish& wish, const ServiceAccountTokens& tokens) {
          });
 }
 
-Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
+// Turns the request into its response, without a copy of what may be megabytes of audiences.
+// After an error, the request is unchanged.
+Result<Done> Issue(const Call& call, Json& request, const StoreView& view) {
   const Json& spec = At(request, {"spec"});
   ServiceAccountTokens& tokens = *call.face.tokens;
   const std::shared_ptr<const TokenKeySet> keys = tokens.keys().Current(call.now());
@@ -125,7 +127,7 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   if (!token.ok()) return InternalError(std::string(token.status().message()));
   Annotate(call.audit.get(), "authentication.kubernetes.io/issued-credential-id",
            "JTI=" + token->id);
-  request["spec"]["audiences"] = wish.audiences;
+  if (At(spec, {"audiences"}).empty()) request["spec"]["audiences"] = wish.audiences;
   request["spec"]["expirationSeconds"] = absl::ToInt64Seconds(wish.lifetime);
   request["metadata"]["name"] = call.info.name;
   request["metadata"]["namespace"] = call.info.name_space;
@@ -133,19 +135,19 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   request["metadata"]["creationTimestamp"] = Rfc3339Seconds(call.now());
   request["status"] = {{"token", token->text},
                        {"expirationTimestamp", Rfc3339Seconds(token->ends)}};
-  return request;
+  return Done{};
 }
 
 // The member's view is at least as new as the linearizable one that admitted the request.
 void SendToken(const CallPtr& call, Json request) {
-  SettleResponse(call, [call, request = std::move(request)]() -> Result<Done> {
+  SettleResponse(call, [call, request = std::move(request)]() mutable -> Result<Done> {
     const int64_t wanted = IntAt(request, {"spec", "expirationSeconds"}, kDefault);
-    KUBE_ASSIGN_OR_RETURN(const Json response, Issue(*call, request, call->face.store.view()));
-    if (const int64_t given = IntAt(response, {"spec", "expirationSeconds"}); given < wanted) {
+    KUBE_RETURN_IF_ERROR(Issue(*call, request, call->face.store.view()));
+    if (const int64_t given = IntAt(request, {"spec", "expirationSeconds"}); given < wanted) {
       call->reply.warnings.push_back(
           StrCat("requested expiration of ", wanted, " seconds shortened to ", given, " seconds"));
     }
-    call->reply.Send(201, response);
+    call->reply.Send(201, request);
     return Done{};
   });
 }
