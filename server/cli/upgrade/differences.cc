@@ -16,6 +16,7 @@
 #include "server/cli/upgrade/store_probe.h"
 #include "server/config/api_urls.h"
 #include "server/kube/authentication/claim_expressions.h"
+#include "server/replica/space_report.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -58,6 +59,19 @@ absl::Status FindKubeApiServer(const Installation& member) {
       "Service kubernetes or keeps the default objects",
       "set api-enabled to false, and delete the pintle:* ClusterRoleBindings; or set it to true if "
       "both servers are meant to serve the cluster");
+}
+
+// By the quota of the next start, so that raising it is enough.
+absl::Status FindNearlyFullStore(const Installation& member) {
+  const int64_t quota = QuotaOrDefault(member.config.quota_backend_bytes);
+  if (quota < 0) return absl::OkStatus();
+  const StoreUse use = ProbeStore(member).value_or(StoreUse());
+  const double percent = 100.0 * static_cast<double>(use.used_bytes) / static_cast<double>(quota);
+  if (!use.has_objects || percent < replica::kBlockGrowthPercent) return absl::OkStatus();
+  return Obstacle(absl::StrCat("the store has used ", static_cast<int64_t>(percent),
+                               "% of its quota, and from ", replica::kBlockGrowthPercent,
+                               "% on the Kubernetes kind that grows most is now blocked"),
+                  "raise --quota-backend-bytes, or delete objects and compact");
 }
 
 // A file that cannot be read stops the start, which is reported as such.
@@ -132,6 +146,7 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindOpenApiPort},
     {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
     {{1, 3, 0}, FindKubeApiServer},
+    {{1, 3, 0}, FindNearlyFullStore},
     {{1, 3, 0}, FindMergeKey},
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},

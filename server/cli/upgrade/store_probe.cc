@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/status_macros.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/connector.h"
 #include "server/cli/client/live_keys.h"
 #include "server/kube/storage/server_leases.h"
@@ -33,6 +34,8 @@ absl::StatusOr<StoreUse> ProbeStore(const Installation& member) {
   for (const kv::KeyRange& range :
        {PrefixRange("/registry/namespaces/default"), kube::ServerLeaseRange()})
     PINTLE_RETURN_IF_ERROR(ForEachLiveKey(*client, range, note).status());
+  PINTLE_ASSIGN_OR_RETURN(const etcdserverpb::StatusResponse status, client->MemberStatus());
+  use.used_bytes = status.dbsizeinuse();
   return use;
 }
 

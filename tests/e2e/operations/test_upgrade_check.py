@@ -179,6 +179,19 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("api-enabled: false")
         self.check(0, "--config-file=pintle.yaml")
 
+    def test_a_kubernetes_store_that_is_nearly_full(self):
+        self.start()
+        self.store.put("/large", "x" * 900_000)
+        flags = "--config-file=pintle.yaml", "--skip-workloads"
+        self.configure("quota-backend-bytes: 1000000")
+        self.check(0, *flags)
+        self.store.put("/registry/namespaces/default", b"k8s\0")
+        self.assert_findings(self.check(1, *flags), "changed", "used 90% of its quota")
+        self.check(0, *flags, "--from=1.3.0")
+        for quota in (1_100_000, 0, -1):
+            self.configure(f"quota-backend-bytes: {quota}")
+            self.check(0, *flags)
+
     def test_it_checks_the_workloads_of_a_control_plane(self):
         self.configure("api-enabled: true")
         self.start()
