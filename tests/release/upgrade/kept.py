@@ -27,6 +27,9 @@ ENCRYPTION = "encryption.yaml"  # of the cluster `encrypted`, beside its data di
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
 SECRETS = "/api/v1/namespaces/default/secrets"
 MEMBER_LEASE_TTL = "15"
+KEYRINGS = "keyrings"  # an archive with a directory of them for each of these steps
+KEYRING_STEPS = ("new", "start", "switch", "finish")
+KEYRING_MEMBERS = ("m1=10.0.0.1,api.example.com", "m2=10.0.0.2")
 
 
 def encoded(text: str) -> str:

@@ -179,6 +179,19 @@ class DataTest(unittest.TestCase):
     def test_crds_and_encrypted_secrets(self) -> None:
         self.for_every_release(self.check_encrypted, since="e2d60fe")
 
+    def test_keyrings(self) -> None:
+        """Only the start of a rotation makes new keys, so every other command must write what the release wrote."""
+        folder = Path(temporary_directory(self.addCleanup))
+        shutil.unpack_archive(os.path.join(kept.DATA, "80c55c04", kept.KEYRINGS + ".tar.xz"), folder)
+        copies = [(step, kept.KEYRING_MEMBERS, step) for step in kept.KEYRING_STEPS]
+        rotations = [("start", ["--rotate=switch"], "switch"), ("switch", ["--rotate=finish"], "finish")]
+        for source, flags, expected in (*copies, *rotations):
+            with self.subTest(source=source, flags=flags):
+                out = folder / f"{source}-{expected}"
+                pintle("certs", f"--keyring={folder}/{source}/m1.keyring", f"--out={out}", *flags)
+                for name in ("m1.keyring", "m2.keyring"):
+                    self.assertEqual(json.loads((out / name).read_text()), json.loads((folder / expected / name).read_text()))
+
     def test_old_data_stays_at_the_level_of_the_previous_release(self) -> None:
         for commit in ("d854916", "9b2948c", "80c55c04"):
             with self.subTest(commit):
