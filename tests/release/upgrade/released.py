@@ -1,4 +1,4 @@
-"""The binary and the package of an earlier commit, built from the repository's own history."""
+"""The binary, the package and the image of an earlier commit, built from the repository's own history."""
 
 import fcntl
 import glob
@@ -7,7 +7,8 @@ import shutil
 import subprocess
 import sys
 
-ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
+from tests.lib.processes import ROOT, fetch_etcd
+
 # Oldest first. Their data opens in every later version.
 RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04")
 # Only its members run beside those of this version, and can take over again.
@@ -52,3 +53,13 @@ def package(commit: str) -> str:
     if not glob.glob(pattern):
         subprocess.run(["deploy/package", "--build", "build/release"], cwd=clone, check=True)
     return glob.glob(pattern)[0]
+
+
+def image(commit: str) -> str:
+    """The container image archive of that package, by that commit's own script."""
+    archive = os.path.join(tree(commit), "build", "package", "image.tar")
+    if not os.path.exists(archive):
+        subprocess.run(["deploy/install/image.py", package(commit), archive + ".new", fetch_etcd("3.5")], cwd=tree(commit),
+                       check=True, stdout=subprocess.DEVNULL)
+        os.replace(archive + ".new", archive)
+    return archive
