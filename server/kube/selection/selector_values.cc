@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/hash/hash.h"
 #include "base/byte_codec.h"
 #include "object/model/document/path.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr std::string_view kNamePath = "metadata.name";
 constexpr std::string_view kNamespacePath = "metadata.namespace";
 constexpr char kFieldMark = '=';
+// More requirements than this share one table, so that their cost is not multiplied by the labels.
+constexpr size_t kMaxScans = 16;
 
 inline std::string_view TakePacked(std::string_view& packed) {
   // Find passes two dozen short texts before it reaches a pod's labels. A reader for each would
@@ -61,10 +64,17 @@ std::optional<std::string_view> SelectorValues::Find(std::string_view key) const
 }
 
 bool SelectorValues::Satisfy(Requirements requirements) const {
-  return std::ranges::all_of(requirements, [this](const LabelSelector::Requirement& each) {
-    const std::optional<std::string_view> value = Find(each.key);
-    return (is_partial_ && !value) || each.IsSatisfiedBy(value);
-  });
+  const auto all_hold = [&](const auto& find) {
+    return std::ranges::all_of(requirements, [&](const LabelSelector::Requirement& each) {
+      const std::optional<std::string_view> value = find(each.key);
+      return (is_partial_ && !value) || each.IsSatisfiedBy(value);
+    });
+  };
+  if (requirements.size() <= kMaxScans)
+    return all_hold([this](std::string_view key) { return Find(key); });
+  absl::flat_hash_map<std::string_view, std::optional<std::string_view>> by_key;
+  ForEach([&](std::string_view key, std::string_view value) { by_key.try_emplace(key, value); });
+  return all_hold([&](std::string_view key) { return by_key[key]; });
 }
 
 void SelectorValues::ForEach(

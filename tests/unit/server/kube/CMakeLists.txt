@@ -60,6 +60,7 @@ pintle_test(kube_selection_test
     selection/face_large_revision_test.cc
     selection/face_selection_test.cc
     selection/projection_test.cc
+    selection/selector_values_test.cc
     storage/face_damage_test.cc
   THREADED
     authorization/cluster_role_set_test.cc
