@@ -20,9 +20,10 @@ NODES = 16  # so few that the generator sends one request at a time, and no two 
 FLEET = [f"--nodes={NODES}", "--pods-per-node=30", "--informers=1"]
 OPERATIONS = ("list-node", "lease", "node-status", "pod-status", "pod-create")
 REQUESTS = 100
-# Periodic tasks cost the same whatever the load, which callgrind slows down fifty times.
+# Periodic tasks cost the same whatever the load, which callgrind slows down fifty times. A flush writes the objects of all
+# earlier operations into a segment, and would count for the one that it happens to meet.
 WITHOUT_TASKS = ["--toggle-collect=pintle::server::kube::TaskRunner::Run(pintle::server::kube::TaskRunner::Entry&)",
-                 "--collect-atstart=yes"]
+                 "--toggle-collect=pintle::server::storage::SegmentStore::FlushNow()", "--collect-atstart=yes"]
 
 
 class Meter:
