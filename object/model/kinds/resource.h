@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "object/model/document/field_label.h"
 #include "object/model/document/json.h"
@@ -150,6 +151,9 @@ struct Resource {
   Reconciler reconciler = Reconciler::kAddOn;  // of such a kind
   bool expires = false;                        // stored with a lease of KubeOptions::event_ttl
 
+  // The last step of decoding a client's object, for annotations that hold a field of an earlier
+  // version. An error is reported like a field of the wrong type. May be null.
+  absl::Status (*decode_annotations)(Json& object) = nullptr;
   // Fills in what the user left out. Called on create, update and patch, after decoding.
   std::function<void(Json& object)> set_defaults = [](Json&) {};
   // In its place for a write of the status that leaves the spec alone; may be null.

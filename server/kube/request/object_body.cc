@@ -98,7 +98,8 @@ size_t CountListedObjects(const Json& value, bool is_exact) {
 ExpectedType TypeOf(const Resource& resource, const Schema& schema) {
   const Definition* definition = resource.shape == nullptr ? schema.Find(resource.definition)
                                                            : resource.shape->merge_definition();
-  return {resource.group, resource.version, resource.kind, definition, resource.shape.get()};
+  return {resource.group, resource.version,     resource.kind,
+          definition,     resource.shape.get(), resource.decode_annotations};
 }
 
 ExpectedType BodyTypeOf(const RequestInfo& info) {
@@ -120,6 +121,10 @@ Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation valid
     if (absl::Status status = DecodeObject(*type.definition, body, &problems); !status.ok())
       return CannotBeHandled(type, std::string(status.message()));
     problems.SortAsIn(text);
+  }
+  if (type.decode_annotations != nullptr) {
+    if (absl::Status status = type.decode_annotations(body); !status.ok())
+      return CannotBeHandled(type, std::string(status.message()));
   }
   if (type.shape != nullptr) KUBE_RETURN_IF_ERROR(DecodeCustom(type, body, problems));
   if (validation == FieldValidation::kStrict && !problems.empty())

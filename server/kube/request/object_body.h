@@ -19,6 +19,7 @@ struct ExpectedType {
   const Definition* definition = nullptr;  // null: kept as it is
   // Of custom resources: how they are read; the definition says how they are merged, no more.
   const CustomShape* shape = nullptr;
+  absl::Status (*decode_annotations)(Json& object) = nullptr;  // Resource's
   Nulls nulls = Nulls::kPrune;
   std::string group_version() const { return group.empty() ? version : group + "/" + version; }
 };

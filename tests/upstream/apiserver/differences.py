@@ -56,6 +56,8 @@ KNOWN_FIELDS = {
         accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
     "Each server dates a device's taint by its own clock.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
+    "In an apply or a strategic merge patch, upstream rejects with 500 an annotation that must hold an integer.":
+        lambda difference: statuses(difference) in ((500, 400), (500, 422)) and "strconv.ParseInt" in difference.message,
     "Upstream rejects a duplicate node port with 500.":
         lambda difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
     "Upstream fails with 500 when it looks up a runtimeClassName that is no name.":

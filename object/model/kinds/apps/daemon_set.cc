@@ -1,6 +1,6 @@
 #include <absl/strings/numbers.h>
 
-#include <algorithm>
+#include <limits>
 #include <string>
 
 #include "object/model/document/path.h"
@@ -38,7 +38,7 @@ void SetDaemonSetDefaults(Json& object) {
 void CountTemplates(Json& object, const Json& old) {
   const std::string before = StringAt(old, {"metadata", "annotations", kTemplateGeneration});
   int64_t count = 0;
-  if (!absl::SimpleAtoi(before, &count)) count = 0;
+  if (!absl::SimpleAtoi(before, &count) || count == std::numeric_limits<int64_t>::max()) count = 0;
   const bool changed = !TypedEqual("core.v1.PodTemplateSpec", At(object, {"spec", "template"}),
                                    At(old, {"spec", "template"}));
   if (before.empty() && !changed) return;
@@ -110,14 +110,16 @@ Resource DaemonSetRow() {
   };
   row.has_status = true;
   row.has_generation = true;
+  row.decode_annotations = [](Json& object) {
+    return DecodeIntegerAnnotation(object, kTemplateGeneration);
+  };
   row.set_defaults = SetDaemonSetDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) {
     object["status"] = Json::object();
     SetFieldDefaults("io.k8s.api.apps.v1.DaemonSetStatus", object["status"]);
     Json& generation = MakeObject(object["metadata"], "annotations")[kTemplateGeneration];
-    int32_t sent = 0;
-    generation =
-        std::to_string(absl::SimpleAtoi(StringAt(generation, {}), &sent) ? std::max(sent, 1) : 1);
+    if (int64_t sent = 0; !absl::SimpleAtoi(StringAt(generation, {}), &sent) || sent < 1)
+      generation = "1";
   };
   row.prepare_for_update = [](Json& object, const Json& old) {
     KeepStoredTemplate(object, old);

@@ -11,6 +11,17 @@
 namespace pintle::model {
 namespace {
 
+constexpr const char* kRollbackTo = "deprecated.deployment.rollback.to";
+
+absl::Status DecodeRollbackTo(Json& object) {
+  if (At(object, {"metadata", "annotations", kRollbackTo}) == "") {
+    Json& annotations = MakeObject(object["metadata"], "annotations");
+    annotations.erase(kRollbackTo);
+    if (annotations.empty()) object["metadata"].erase("annotations");
+  }
+  return DecodeIntegerAnnotation(object, kRollbackTo);
+}
+
 void SetDeploymentDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   Json& strategy = MakeObject(spec, "strategy");
@@ -49,12 +60,10 @@ void ValidateDeployment(const Json& object, const Json* old, FieldErrors& errors
   if (ValidateOwnerSelector(object, old, "deployment", errors))
     ValidateOwnedTemplate(object, "ReplicaSet", errors);
   ValidateStrategy(At(spec, {"strategy"}), errors);
-  // A field of older versions. kube-apiserver cannot read an object in which it is no number.
-  const std::string rollback =
-      StringAt(object, {"metadata", "annotations", "deprecated.deployment.rollback.to"});
   if (int64_t revision = 0;
-      !rollback.empty() && (!ParseInteger(rollback, revision) || revision < 0))
-    AddInvalid(errors, "spec.rollback.version", rollback, "must be greater than or equal to 0");
+      ParseInteger(StringAt(object, {"metadata", "annotations", kRollbackTo}), revision) &&
+      revision < 0)
+    AddInvalid(errors, "spec.rollback.version", revision, "must be greater than or equal to 0");
   const Json& deadline = At(spec, {"progressDeadlineSeconds"});
   if (deadline.is_number() && deadline.get<int64_t>() <= IntAt(spec, {"minReadySeconds"})) {
     AddInvalid(errors, "spec.progressDeadlineSeconds", deadline,
@@ -103,6 +112,7 @@ Resource DeploymentRow() {
   row.has_status = true;
   row.has_generation = true;
   row.generation_counts = "annotations";
+  row.decode_annotations = DecodeRollbackTo;
   row.set_defaults = SetDeploymentDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = Json::object(); };
   row.prepare_for_update = KeepStoredTemplate;

@@ -11,6 +11,7 @@
 #include "object/model/kinds/row_parts.h"
 #include "object/model/kinds/typed_equal.h"
 #include "object/model/kinds/validation.h"
+#include "object/text.h"
 
 namespace pintle::model {
 
@@ -65,6 +66,19 @@ void WarnOfWorkload(const Json& object, const Json* old, Warnings& warnings) {
   if (old == nullptr) WarnOfHostName(object, warnings);
   if (IsNewGeneration(object, old))
     WarnOfPod(At(object, {"spec", "template"}), "spec.template.", warnings);
+}
+
+absl::Status DecodeIntegerAnnotation(Json& object, const char* name) {
+  if (At(object, {"metadata", "annotations", name}).is_null()) return absl::OkStatus();
+  const std::string text = StringAt(object, {"metadata", "annotations", name});
+  int64_t number = 0;
+  if (!ParseInteger(text, number)) {
+    return absl::InvalidArgumentError(
+        StrCat("failed to parse annotation[", name, "]=", Quoted(text), " as int64"));
+  }
+  if (std::string plain = std::to_string(number); plain != text)
+    MakeObject(object["metadata"], "annotations")[name] = std::move(plain);
+  return absl::OkStatus();
 }
 
 bool IsZeroCount(const Json& count_or_percent) {

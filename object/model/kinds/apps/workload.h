@@ -26,6 +26,10 @@ void WarnOfWorkload(const Json& object, const Json* old, Warnings& warnings);
 void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> parts,
                           FieldErrors& errors);
 
+// If the object has that annotation, rewrites it as an integer without a plus sign or leading
+// zeros.
+absl::Status DecodeIntegerAnnotation(Json& object, const char* name);
+
 // 0, "0%", and whatever is no number.
 bool IsZeroCount(const Json& count_or_percent);
 

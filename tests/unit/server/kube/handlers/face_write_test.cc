@@ -336,6 +336,33 @@ TEST_F(FaceTest, DaemonSetsCountTheirTemplates) {
   EXPECT_EQ(templates(Must(200, "PUT", sets + "/d", set)), "2");
 }
 
+TEST_F(FaceTest, AnnotationsThatHoldAnOldFieldAreIntegers) {
+  for (const auto& [kind, name] :
+       {std::pair{"DaemonSet", "deprecated.daemonset.template.generation"},
+        {"Deployment", "deprecated.deployment.rollback.to"}}) {
+    SCOPED_TRACE(kind);
+    Json object = Deployment("d");
+    object["kind"] = kind;
+    object["spec"].erase("replicas");
+    object["spec"].erase("strategy");
+    const std::string url = "/apis/apps/v1/namespaces/default/" + Lower(kind) + "s";
+    object["metadata"]["annotations"][name] = "+05000000000";
+    EXPECT_EQ(Must(201, "POST", url, object)["metadata"]["annotations"][name], "5000000000");
+    for (const char* bad : {"x", " 1", "99999999999999999999"}) {
+      object["metadata"]["annotations"][name] = bad;
+      Must(400, "POST", url, object);
+      Must(400, "PUT", url + "/d/status", object);
+      Patch(422, url + "/d", "merge", {{"metadata", object["metadata"]}});
+    }
+    object["metadata"]["annotations"][name] = "";
+    if (object["kind"] == "DaemonSet") {
+      Must(400, "PUT", url + "/d", object);
+    } else {
+      EXPECT_FALSE(Must(200, "PUT", url + "/d", object)["metadata"].contains("annotations"));
+    }
+  }
+}
+
 TEST_F(FaceTest, PodsCountTheirGenerations) {
   EXPECT_EQ(Must(201, "POST", kPods, Pod("p"))["metadata"]["generation"], 1);
   const std::string url = std::string(kPods) + "/p";
