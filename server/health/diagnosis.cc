@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,6 +16,7 @@
 #include "server/health/links.h"
 #include "server/health/restores.h"
 #include "server/health/serving.h"
+#include "server/replica/space_report.h"
 
 namespace pintle::server::health {
 namespace {
@@ -208,8 +210,11 @@ void DiagnoseBudgets(const Survey& survey, Findings& found) {
 bool HasSpaceAgain(const Survey& survey) {
   return std::ranges::none_of(survey.members, [](const MemberReport& each) {
     if (!each.facts) return false;
-    const uint64_t quota = each.facts->quota_bytes;
-    return each.facts->disk_full || (quota > 0 && each.facts->used_bytes >= quota / 10 * 9);
+    const auto quota = static_cast<int64_t>(each.facts->quota_bytes);
+    return each.facts->disk_full ||
+           (quota > 0 &&
+            std::cmp_greater_equal(each.facts->used_bytes,
+                                   replica::PercentOf(quota, replica::kClearAlarmPercent)));
   });
 }
 

@@ -12,9 +12,12 @@ namespace pintle::server::replica {
 
 // The steps on the way to the quota, in percent of it (docs/decisions/0045-full-store.md).
 inline constexpr int kTrackGrowthPercent = 50, kCompactEarlyPercent = 65, kNameGrowthPercent = 70,
-                     kNearlyFullPercent = 80, kBlockGrowthPercent = 85;
+                     kNearlyFullPercent = 80, kBlockGrowthPercent = 85, kClearAlarmPercent = 90;
 
-constexpr int64_t PercentOf(int64_t bytes, int percent) { return bytes * percent / 100; }
+constexpr int64_t PercentOf(int64_t bytes, int percent) {
+  return bytes / 100 * percent +
+         bytes % 100 * percent / 100;  // A quota may be the largest integer.
+}
 
 struct SpaceReport {
   std::string fastest_growing{};       // a Kubernetes kind; empty below kNameGrowthPercent

@@ -2,6 +2,7 @@
 
 #include "kv/mvcc/alarm_set.h"
 #include "server/replica/codec/command_codec.h"
+#include "server/replica/space_report.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -32,7 +33,7 @@ bool Quota::ExceededBy(RequestKind kind, std::string_view body) const {
 }
 
 void Quota::Look(absl::Time now) {
-  const bool high = bytes_ > 0 && store_.size_bytes() >= bytes_ / 10 * 9;
+  const bool high = bytes_ > 0 && store_.size_bytes() >= PercentOf(bytes_, kClearAlarmPercent);
   const bool refused = refused_.exchange(false);
   const std::lock_guard lock(mutex_);
   now_ = now;
