@@ -15,7 +15,7 @@ let polls = new AbortController(); // those of the current view
 
 function objectView({ path, query }, signal) {
   const [type, name] = [path[0], path.at(-1)];
-  // The addresses of release 1.2.0 have the object's namespace only in the query.
+  // An address without a namespace means the selected one.
   const namespace = path.length > 2 ? path[1] : query.namespace;
   const kind = OBJECT_KINDS.find((each) => each.plural === type);
   if (!kind) return otherKindView({ type, namespace, name });

@@ -237,7 +237,7 @@ class SignedInTest(BrowserTest):
         self.assertNotIn("does not exist", page.text())
         self.click(page, "^Check all$")
         self.reads(page, "#workloads", "Rollout stuck")
-        self.go(page, "deployments/calm-app?namespace=calm")  # as release 1.2.0 wrote it
+        self.go(page, "deployments/calm-app?namespace=calm")
         self.reads(page, "#details", "Available")
 
     def test_a_misspelt_namespace_is_not_called_healthy(self):
