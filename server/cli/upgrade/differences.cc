@@ -51,9 +51,8 @@ absl::Status FindOpenApiPort(const Installation& member) {
       "set --api-client-ca-file or another authentication method, or use an http URL on loopback");
 }
 
-absl::Status FindKubeApiServer(const Installation& member) {
-  if (!HasImpliedApi(member.config) || !ProbeStore(member).value_or(StoreUse()).has_kube_apiserver)
-    return absl::OkStatus();
+absl::Status FindKubeApiServer(const Installation& member, const StoreUse& use) {
+  if (!HasImpliedApi(member.config) || !use.has_kube_apiserver) return absl::OkStatus();
   return Obstacle(
       "a kube-apiserver uses this store, so the API that --keyring implies no longer joins the "
       "Service kubernetes or keeps the default objects",
@@ -62,16 +61,32 @@ absl::Status FindKubeApiServer(const Installation& member) {
 }
 
 // By the quota of the next start, so that raising it is enough.
-absl::Status FindNearlyFullStore(const Installation& member) {
+absl::Status FindNearlyFullStore(const Installation& member, const StoreUse& use) {
   const int64_t quota = QuotaOrDefault(member.config.quota_backend_bytes);
   if (quota < 0) return absl::OkStatus();
-  const StoreUse use = ProbeStore(member).value_or(StoreUse());
   const double percent = 100.0 * static_cast<double>(use.used_bytes) / static_cast<double>(quota);
-  if (!use.has_objects || percent < replica::kBlockGrowthPercent) return absl::OkStatus();
+  if (percent < replica::kBlockGrowthPercent) return absl::OkStatus();
   return Obstacle(absl::StrCat("the store has used ", static_cast<int64_t>(percent),
                                "% of its quota, and from ", replica::kBlockGrowthPercent,
                                "% on the Kubernetes kind that grows most is now blocked"),
                   "raise --quota-backend-bytes, or delete objects and compact");
+}
+
+std::vector<ReadingChange> StoreChangesOf(const Installation& member) {
+  if (!IsMemberRunning(member)) return {};
+  const absl::StatusOr<StoreUse> use = ProbeStore(member);
+  if (!use.ok()) {
+    return {{Obstacle(absl::StrCat("the store was not checked: ", use.status().message()),
+                      absl::StrCat("if it holds Kubernetes objects, make sure that it uses under ",
+                                   replica::kBlockGrowthPercent, "% of its quota")),
+             /*is_harmless=*/true}};
+  }
+  // Without objects under /registry, the store may hold none, or hold them under another prefix.
+  std::vector<ReadingChange> changes = {
+      {FindKubeApiServer(member, *use), /*is_harmless=*/false},
+      {FindNearlyFullStore(member, *use), /*is_harmless=*/!use->has_objects}};
+  std::erase_if(changes, [](const ReadingChange& each) { return each.what.ok(); });
+  return changes;
 }
 
 // A file that cannot be read stops the start, which is reported as such.
@@ -145,8 +160,6 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindOpenEtcdPort},
     {{1, 3, 0}, FindOpenApiPort},
     {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
-    {{1, 3, 0}, FindKubeApiServer},
-    {{1, 3, 0}, FindNearlyFullStore},
     {{1, 3, 0}, FindMergeKey},
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
@@ -169,6 +182,7 @@ std::optional<ReleaseNumber> ParseReleaseNumber(const std::string& text) {
 
 std::vector<ReadingChange> ReadingChangesOf(const Installation& member, ReleaseNumber from) {
   std::vector<ReadingChange> changes;
+  if (from < ReleaseNumber{1, 3, 0}) changes = StoreChangesOf(member);
   for (const ReadingRule& rule : kReadingRules) {
     if (from >= rule.since) continue;
     for (const absl::Status& what : base::ErrorsOf(rule.find(member)))

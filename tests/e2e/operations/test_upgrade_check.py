@@ -184,13 +184,21 @@ class UpgradeCheckTest(unittest.TestCase):
         self.store.put("/large", "x" * 900_000)
         flags = "--config-file=pintle.yaml", "--skip-workloads"
         self.configure("quota-backend-bytes: 1000000")
-        self.check(0, *flags)
+        # The objects may be under another prefix.
+        self.assert_findings(self.check(0, *flags), "note", "used 90% of its quota")
         self.store.put("/registry/namespaces/default", b"k8s\0")
         self.assert_findings(self.check(1, *flags), "changed", "used 90% of its quota")
         self.check(0, *flags, "--from=1.3.0")
         for quota in (1_100_000, 0, -1):
             self.configure(f"quota-backend-bytes: {quota}")
             self.check(0, *flags)
+
+    def test_a_store_that_cannot_be_read(self):
+        self.start()
+        pintle("certs", "m1=127.0.0.1", "--out=other", cwd=self.directory)
+        self.config.write_text("keyring: other/m1.keyring\ndata-dir: data\n")
+        printed = pintle("upgrade", "check", "--config-file=pintle.yaml", "--skip-workloads", check=False, cwd=self.directory).stdout
+        self.assert_findings(printed, "note", "the store was not checked")
 
     def test_it_checks_the_workloads_of_a_control_plane(self):
         self.configure("api-enabled: true")
