@@ -1,11 +1,13 @@
 """The previous release refuses a data directory of the newest feature level, wherever the member list is, and harms nothing."""
 
+import json
 import signal
 import unittest
+from pathlib import Path
 
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member
-from tests.lib.processes import main, run, temporary_directory
+from tests.lib.processes import main, pintle, run, temporary_directory
 from tests.release.upgrade import released
 
 ONLY_IN_THE_WAL = signal.SIGKILL, "request of kind 205"
@@ -51,6 +53,17 @@ class RefusalTest(unittest.TestCase):
             survivor.start("--force-new-cluster")
             self.assertEqual(survivor.gateway.get("key"), b"value")
             self.assertEqual([each["name"] for each in survivor.gateway.must("cluster/member/list")["members"]], ["m0"])
+
+    def test_a_shared_keyring_until_it_is_edited_as_the_release_notes_say(self) -> None:
+        directory = temporary_directory(self.addCleanup)
+        pintle("certs", "--shared", cwd=directory)
+        keyring = Path(directory, "keyring")
+        issue = released.binary(released.PREVIOUS), "certs", f"--keyring={keyring}", "--user=jo"
+        self.assertIn("newer version", run(*issue, cwd=directory, check=False).stderr)
+        secrets = json.loads(keyring.read_text())
+        keyring.write_text(json.dumps(secrets | {"pintle-keyring": 1, "member": "m1", "members": {"m1": ["10.0.0.1"]}}))
+        run(*issue, cwd=directory)
+        self.assertEqual(Path(directory, "jo-ca.crt").read_text(), secrets["kubernetes-authority"]["certificate"])
 
     def test_a_store_from_a_snapshot(self) -> None:
         first, second = self.members(2, 1)
