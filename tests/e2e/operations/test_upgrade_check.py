@@ -197,8 +197,8 @@ class UpgradeCheckTest(unittest.TestCase):
         self.start()
         pintle("certs", "m1=127.0.0.1", "--out=other", cwd=self.directory)
         self.config.write_text("keyring: other/m1.keyring\ndata-dir: data\n")
-        printed = pintle("upgrade", "check", "--config-file=pintle.yaml", "--skip-workloads", check=False, cwd=self.directory).stdout
-        self.assert_findings(printed, "note", "the store was not checked")
+        done = pintle("upgrade", "check", "--config-file=pintle.yaml", "--skip-workloads", check=False, cwd=self.directory)
+        self.assert_findings(done.stdout, "note", "the store was not checked")
 
     def test_it_checks_the_workloads_of_a_control_plane(self):
         self.configure("api-enabled: true")
