@@ -30,6 +30,10 @@ KNOWN = {
     "Upstream bug: for a Namespace alone, orphanDependents: false means foreground deletion.":
         lambda case, difference: case.kind.kind == "Namespace" and "orphanDependents" in case.body
         and difference.path.startswith(".metadata.finalizers"),
+    "data: an empty map where there was none is no change. Upstream counts it if the data is immutable.":
+        lambda case, difference: statuses(difference) == (422, 200) and "invalid: data: Forbidden" in difference.message
+        and ("data.a", None) in (case.before or ())
+        and all(value is None for path, value in case.edits if path.startswith(("data.", "stringData."))),
     "Upstream bug: apply to the scale of a custom resource with a conversion webhook fails with 500.":
         lambda case, difference: (case.kind.kind, case.subresource, case.verb, statuses(difference)[0])
         == ("Widget", "scale", "apply", 500),

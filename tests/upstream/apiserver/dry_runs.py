@@ -134,6 +134,8 @@ class Trial:
         paths = [path for path in table if path.startswith("status.") == (subresource in ("status", "approval"))]
         path, values = CHANGES.get(subresource, CHANGES[""])
         drawn = [(each, self.chance.choice(table[each])) for each in self.chance.sample(paths, min(len(paths), 1))]
+        # Pintle deletes a namespace without finalizers at once. Upstream leaves it Terminating until the next write.
+        drawn = [each for each in drawn if each != ("spec.finalizers", [])]
         return self.filled([(path, self.chance.choice(values)), *drawn * self.chance.randrange(2)])
 
     def updates(self, subresource, verbs):

@@ -151,13 +151,23 @@ def without_directives(value):
     return {name: without_directives(each) for name, each in value.items() if not name.startswith("$")}
 
 
+def is_own(key):
+    """Each server chooses the value of this field."""
+    return key in (*comparison.OWN_FIELDS, "generation", "clusterIP", "clusterIPs") or str(key).endswith("controller-uid")
+
+
+def without_own(value):
+    if isinstance(value, dict):
+        return {name: without_own(each) for name, each in value.items() if not is_own(name)}
+    return [without_own(each) for each in value] if isinstance(value, list) else value
+
+
 def pointers(value, pointer=""):
     """(JSON pointer, value) of what both servers have alike, which excludes the nulls that Go writes."""
     for key, each in value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ():
-        is_own = key in (*comparison.OWN_FIELDS, "generation", "clusterIP", "clusterIPs") or str(key).endswith("controller-uid")
-        if each is not None and not is_own:
+        if each is not None and not is_own(key):
             below = f"{pointer}/{str(key).replace('~', '~0').replace('/', '~1')}"
-            yield below, each
+            yield below, without_own(each)
             yield from pointers(each, below)
 
 
