@@ -122,7 +122,10 @@ absl::Status ArchiveModel::Execute(kv::Store& store, LogPoint& point) const {
   if (point.entry.kind == raft::EntryKind::kNoOp ||
       !DecodeProposal(is_change ? std::string_view(change.context) : point.entry.bytes(), proposal))
     return absl::OkStatus();
-  if (const auto sent = sent_.find(proposal.body); sent != sent_.end()) point.sent = sent->second;
+  // The leader revokes an expired lease with the same bytes that a client may send later.
+  if (const auto sent = sent_.find(proposal.body);
+      sent != sent_.end() && proposal.kind != replica::RequestKind::kLeaseRevoke)
+    point.sent = sent->second;
   point.author = AuthorOf(proposal);
   const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
   if (replica::TimelineStart start; proposal.kind == replica::RequestKind::kTimeline &&
