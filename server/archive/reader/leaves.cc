@@ -141,15 +141,22 @@ class LeafFinder {
   }
 
   // Retention keeps the files that another leaf needs, and none from there to the next base. That
-  // is no gap of the trunk.
+  // is no gap of the trunk, unless the other leaf's own files begin only after that base.
   bool IsKeptForClone(const Series& trunk) const {
     const FileName& end = trunk.intervals.front().end;
+    const int64_t next_base = trunk.intervals[1].base.last;
     const std::vector<FileName> files = trunk.AllFiles();
+    const std::vector<FileName> of_all_leaves = all_.AllFiles();
     return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& each) {
-      return IsOnPath(end, each.epochs) && std::ranges::none_of(files, [&](const FileName& file) {
-               return file.last > end.last &&
-                      (file.last < trunk.intervals[1].base.last || IsOnPath(file, each.epochs));
-             });
+      const auto lies_in_between = [&](const FileName& file) {
+        return file.last > end.last && (file.last < next_base || IsOnPath(file, each.epochs));
+      };
+      const auto forks_before_base = [&](const FileName& file) {
+        return file.first <= next_base && IsOnPath(file, each.epochs) &&
+               !IsOnPath(file, origins_.front().epochs);
+      };
+      return IsOnPath(end, each.epochs) && std::ranges::none_of(files, lies_in_between) &&
+             std::ranges::any_of(of_all_leaves, forks_before_base);
     });
   }
 

@@ -254,6 +254,16 @@ TEST(Leaves, AMissingFileJustBeforeAForkHidesNoEarlierState) {
   EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
 }
 
+TEST(Leaves, AMissingFileBeforeAnIdleCloneAndTheNextBaseHidesNoEarlierState) {
+  ModelArchive archive;
+  archive.BeginEpoch(1, 1);
+  archive.Chain(1, 5);
+  archive.Base(6, /*compacted=*/6, {.index = ModelArchive::IndexOf(6) + 1});
+  archive.BeginEpoch(2, 6);
+  archive.Segment(7, 6, {.index = ModelArchive::IndexOf(6) + 1});
+  EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
+}
+
 TEST(Leaves, AnUnreadableLastEpochFailsAndGivesNoOlderState) {
   ModelArchive archive;
   archive.BeginEpoch(1, 1);
