@@ -123,8 +123,9 @@ absl::Status ArchiveModel::Execute(kv::Store& store, LogPoint& point) const {
       !DecodeProposal(is_change ? std::string_view(change.context) : point.entry.bytes(), proposal))
     return absl::OkStatus();
   // The leader revokes an expired lease with the same bytes that a client may send later.
-  if (const auto sent = sent_.find(proposal.body);
-      sent != sent_.end() && proposal.kind != replica::RequestKind::kLeaseRevoke)
+  const bool may_be_expiry = proposal.kind == replica::RequestKind::kLeaseRevoke &&
+                             proposal.caller.origin == kv::auth::Caller::Origin::kCluster;
+  if (const auto sent = sent_.find(proposal.body); sent != sent_.end() && !may_be_expiry)
     point.sent = sent->second;
   point.author = AuthorOf(proposal);
   const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
