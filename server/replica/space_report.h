@@ -15,8 +15,7 @@ inline constexpr int kTrackGrowthPercent = 50, kCompactEarlyPercent = 65, kNameG
                      kNearlyFullPercent = 80, kBlockGrowthPercent = 85, kClearAlarmPercent = 90;
 
 constexpr int64_t PercentOf(int64_t bytes, int percent) {
-  return bytes / 100 * percent +
-         bytes % 100 * percent / 100;  // A quota may be the largest integer.
+  return bytes / 100 * percent + bytes % 100 * percent / 100;  // This order cannot overflow.
 }
 
 struct SpaceReport {
