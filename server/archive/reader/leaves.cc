@@ -133,30 +133,31 @@ class LeafFinder {
     if (!is_trunk) {
       absl::StrAppend(&leaf.name, ".",
                       absl::Hex(chain.empty() ? 0 : chain.epochs.back().id, absl::kZeroPad16));
-    } else if (leaf.intervals.size() > 1 && IsKeptForClone(leaf)) {
-      const int64_t last = leaf.intervals.front().end.last;
-      leaf.RemoveIf([&](const FileName& file) { return file.last <= last; });
+    }
+    for (size_t i = 1; i < leaf.intervals.size(); ++i) {
+      const FileName& end = leaf.intervals[i - 1].end;
+      if (MayBeKeptForClone(leaf, end, leaf.intervals[i].base.last))
+        leaf.kept_for_clones.insert(end.last);
     }
     return leaf;
   }
 
-  // Retention keeps the files that another leaf needs, and none from there to the next base. That
-  // is no gap of the trunk, unless the other leaf's own files begin only after that base.
-  bool IsKeptForClone(const Series& trunk) const {
-    const FileName& end = trunk.intervals.front().end;
-    const int64_t next_base = trunk.intervals[1].base.last;
-    const std::vector<FileName> files = trunk.AllFiles();
-    const std::vector<FileName> of_all_leaves = all_.AllFiles();
-    return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& each) {
+  // Retention keeps the files that a clone needs, and none from there to the next base. Lost
+  // files can look the same, unless the clone has forked only after the base.
+  bool MayBeKeptForClone(const Series& leaf, const FileName& end, int64_t next_base) const {
+    const std::vector<FileName> files = leaf.AllFiles();
+    return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& other) {
       const auto lies_in_between = [&](const FileName& file) {
-        return file.last > end.last && (file.last < next_base || IsOnPath(file, each.epochs));
+        return file.last > end.last && (file.last < next_base || IsOnPath(file, other.epochs));
       };
-      const auto forks_before_base = [&](const FileName& file) {
-        return file.first <= next_base && IsOnPath(file, each.epochs) &&
-               !IsOnPath(file, origins_.front().epochs);
+      // An idle original's segment may end at the fork's revision, but after its entry.
+      const auto repeats_shared_writes = [&](const FileName& segment) {
+        return segment.first <= next_base && IsOnPath(segment, other.epochs) &&
+               !IsOnPath(segment, leaf.epochs());
       };
-      return IsOnPath(end, each.epochs) && std::ranges::none_of(files, lies_in_between) &&
-             std::ranges::any_of(of_all_leaves, forks_before_base);
+      return IsOnPath(end, other.epochs) && std::ranges::none_of(files, lies_in_between) &&
+             (Compare(leaf.epochs(), other.epochs).common.revision < next_base ||
+              std::ranges::any_of(all_.segments, repeats_shared_writes));
     });
   }
 

@@ -22,6 +22,9 @@ struct Series {
   std::vector<FileName> bases{};     // ordered by EndsBefore
   std::vector<FileName> segments{};  // likewise
   std::vector<Interval> intervals{};
+  // The last revisions of the intervals that retention may have kept only for a clone. The gaps
+  // after them are no faults.
+  std::set<int64_t> kept_for_clones{};
   std::set<std::string> strays{};
   std::set<std::string> listed_directories{};
   // Of its last readable file, with a chain that reaches from its first file to its end. The chain

@@ -142,8 +142,13 @@ absl::StatusOr<StateDigest> VerifyGenerations(const archive::ArchiveFiles& files
   const archive::Series* series = nullptr;
   for (const archive::Moment& end : catalog.Generations()) {
     for (const archive::Interval& interval : end.series->intervals) {
-      if (interval.end.last == end.revision)
+      if (interval.end.last != end.revision) continue;
+      if (end.series->kept_for_clones.contains(end.revision)) {
+        Say(absl::StrCat("A gap follows revision ", end.revision,
+                         ", as retention leaves it after the files that it keeps for a clone."));
+      } else {
         faults.Add(catalog.CheckNothingFollows(*end.series, interval.end));
+      }
     }
     const absl::StatusOr<GenerationDigests> digests = DigestGeneration(files, end);
     PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(digests.status()));

@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.e2e.undo.archived_cluster import ArchiveTest, new_key, pairs, put
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
-from tests.lib.processes import main, run
+from tests.lib.processes import main, pintle, run
 
 RETENTION = "--archive-retention=2s"
 
@@ -88,6 +88,28 @@ class Clones(ArchiveTest):
         wait_for("the clone to leave", lambda: put(clone, "only in the clone") and (
             len(list(self.archive.glob("*-*"))) > 1 or not all(path.exists() for path in files)))
         self.assertEqual([path for path in files if not path.exists()], [])
+
+    def test_what_retention_keeps_for_a_stopped_clone_is_restored_and_verifies(self) -> None:
+        series = self.start(RETENTION)["series"]
+        shared = put(self.cluster, "shared")
+        self.wait_archived(shared)
+        expected = pairs(self.cluster)
+        clone = self.image()
+        member = self.cluster.members[0].child
+        member.send_signal(signal.SIGSTOP)
+        try:
+            clone.members[0].arguments.remove(RETENTION)
+            clone.start()
+            last = put(clone, "only in the clone")
+            wait_for("the clone's file", lambda: any(int(name[1]) == last for name in self.files(series)))
+            clone.stop()
+        finally:
+            member.send_signal(signal.SIGCONT)
+        location = f"--from={self.archive}"
+        wait_for("retention", lambda: put(self.cluster, "time") and "(gap)" in pintle("archive", "list", location).stdout)
+        self.cluster.stop()
+        self.assertIn(f"A gap follows revision {shared},", pintle("archive", "verify", location, f"--series={series}").stdout)
+        self.assertEqual(pairs(self.restored(f"--series={series}", f"--at={shared}")), expected)
 
     def test_a_clone_of_an_idle_cluster(self) -> None:
         self.run_beside_a_clone(is_busy=False)

@@ -254,14 +254,39 @@ TEST(Leaves, AMissingFileJustBeforeAForkHidesNoEarlierState) {
   EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
 }
 
-TEST(Leaves, AMissingFileBeforeAnIdleCloneAndTheNextBaseHidesNoEarlierState) {
+std::set<int64_t> KeptForClones(ModelArchive& archive) {
+  return Catalog::Open(archive.files, ModelArchive::kOne)->series().kept_for_clones;
+}
+
+TEST(Leaves, AMissingFileBeforeAnIdleCloneIsAFaultAndHidesNoEarlierState) {
+  for (const bool clone_has_base : {false, true}) {
+    ModelArchive archive;
+    archive.BeginEpoch(1, 1);
+    archive.Chain(1, 5);
+    const uint64_t after_fork = ModelArchive::IndexOf(6) + 1;
+    archive.Base(6, /*compacted=*/6, {.index = after_fork});
+    archive.BeginEpoch(2, 6);
+    archive.Segment(7, 6, {.index = after_fork});
+    if (clone_has_base) archive.Base(6, /*compacted=*/6, {.index = after_fork});
+    EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
+    EXPECT_THAT(KeptForClones(archive), testing::IsEmpty());
+  }
+}
+
+TEST(Leaves, WhatRetentionKeepsForClonesIsRestoredAndNoFault) {
   ModelArchive archive;
   archive.BeginEpoch(1, 1);
-  archive.Chain(1, 5);
-  archive.Base(6, /*compacted=*/6, {.index = ModelArchive::IndexOf(6) + 1});
-  archive.BeginEpoch(2, 6);
-  archive.Segment(7, 6, {.index = ModelArchive::IndexOf(6) + 1});
-  EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
+  const Origin original = archive.origin;
+  for (const int64_t fork : {4, 12}) {
+    archive.Chain(fork - 2, fork);
+    archive.BeginEpoch(fork, fork);
+    archive.Segment(fork + 30, fork + 30);  // It was killed before its base was finished.
+    archive.origin = original;
+  }
+  archive.Chain(26, 28);
+  EXPECT_THAT(KeptForClones(archive), testing::ElementsAre(4, 12));
+  for (const int64_t revision : {3, 11, 27})
+    EXPECT_EQ(archive.Outcome({.revision = revision}, ModelArchive::kOne), absl::StrCat(revision));
 }
 
 TEST(Leaves, AnUnreadableLastEpochFailsAndGivesNoOlderState) {
