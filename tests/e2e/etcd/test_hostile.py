@@ -36,6 +36,8 @@ ROOM_KB = 1 << 10
 # What all connections together may (net/io/backlog.h): the limit, and for each a share and one small answer.
 BACKLOG_KB = 256 << 10
 SHARE_KB = 2 * 64
+# The member returns free memory only after half of the backlog was in use (net/io/budget.cc). The rest is for stored values.
+MOST_KEPT_OF_A_FLOOD_KB = BACKLOG_KB // 2 + (48 << 10)
 # What a test expects must not be the work of the member's timeouts: 60 s for a request's body, and 10 s for its header.
 BEFORE_BODY_TIMEOUT = 50
 BEFORE_HEADER_TIMEOUT = 9
@@ -54,12 +56,19 @@ class Hostile(EtcdTest):
         self.port = self.cluster.layout["client"][0]
         self.pid = self.cluster.members[0].pid()
         self.before = self.rss()
+        self.most_kept_kb = MOST_GROWTH_KB
 
     def tearDown(self):
         """After each attack: the same process, not much larger, and it serves."""
         self.assertEqual(self.cluster.members[0].pid(), self.pid, "the member has gone")
         self.assert_others_are_served()
-        wait_for("memory to be given back", lambda: self.rss() - self.before < MOST_GROWTH_KB)
+        wait_for("memory to be given back", lambda: self.rss() - self.before < self.most_kept_kb)
+
+    def end_flood(self, connections):
+        """The last connections may meanwhile take the room of the first, and so make a second, smaller flood."""
+        for c in connections:
+            c.socket.close()
+        self.most_kept_kb = MOST_KEPT_OF_A_FLOOD_KB
 
     @staticmethod
     def range_call(stream):
@@ -218,8 +227,7 @@ class Hostile(EtcdTest):
         print(f"200 silent clients: {grown >> 10} MiB more, a large answer after {time.monotonic() - start:.1f} s")
         self.assertEqual(ended, [True])
         self.assertLess(grown, BACKLOG_KB + len(silent) * SHARE_KB + (32 << 10))
-        for c in silent:
-            c.socket.close()
+        self.end_flood(silent)
 
     def most_growth_for(self, seconds, before):
         """In KB, while others are served."""
@@ -243,8 +251,7 @@ class Hostile(EtcdTest):
         grown = self.most_growth_for(3, before)
         print(f"800 streams on 40 connections: {grown >> 10} MiB more")
         self.assertLess(grown, BACKLOG_KB + len(silent) * (SHARE_KB + (1 << 10)) + (32 << 10))  # and a piece of 1 MiB
-        for c in silent:
-            c.socket.close()
+        self.end_flood(silent)
 
     def test_many_clients_that_do_not_end_their_requests(self):
         before = self.rss()
@@ -258,8 +265,7 @@ class Hostile(EtcdTest):
         grown = self.most_growth_for(2, before)
         print(f"800 half requests on 40 connections: {grown >> 10} MiB more")
         self.assertLess(grown, BACKLOG_KB + len(silent) * SHARE_KB + (32 << 10))
-        for c in silent:
-            c.socket.close()
+        self.end_flood(silent)
 
     def put_config_maps(self, count, size):
         for first in range(0, count, 100):
