@@ -134,9 +134,11 @@ class LeafFinder {
       absl::StrAppend(&leaf.name, ".",
                       absl::Hex(chain.empty() ? 0 : chain.epochs.back().id, absl::kZeroPad16));
     }
+    if (origins_.size() == 1) return leaf;
+    const std::vector<FileName> files = leaf.AllFiles();
     for (size_t i = 1; i < leaf.intervals.size(); ++i) {
       const FileName& end = leaf.intervals[i - 1].end;
-      if (MayBeKeptForClone(leaf, end, leaf.intervals[i].base.last))
+      if (MayBeKeptForClone(leaf, files, end, leaf.intervals[i].base.last))
         leaf.kept_for_clones.insert(end.last);
     }
     return leaf;
@@ -144,8 +146,8 @@ class LeafFinder {
 
   // Retention keeps the files that a clone needs, and none from there to the next base. Lost
   // files can look the same, unless the clone has forked only after the base.
-  bool MayBeKeptForClone(const Series& leaf, const FileName& end, int64_t next_base) const {
-    const std::vector<FileName> files = leaf.AllFiles();
+  bool MayBeKeptForClone(const Series& leaf, const std::vector<FileName>& files,
+                         const FileName& end, int64_t next_base) const {
     return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& other) {
       const auto lies_in_between = [&](const FileName& file) {
         return file.last > end.last && (file.last < next_base || IsOnPath(file, other.epochs));
