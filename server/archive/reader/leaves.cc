@@ -138,7 +138,9 @@ class LeafFinder {
     const std::vector<FileName> files = leaf.AllFiles();
     for (size_t i = 1; i < leaf.intervals.size(); ++i) {
       const FileName& end = leaf.intervals[i - 1].end;
-      if (MayBeKeptForClone(leaf, files, end, leaf.intervals[i].base.last))
+      const FileName& base = leaf.intervals[i].base;
+      // Retention always leaves two bases.
+      if (EndsBefore(base, all_.bases.back()) && MayBeKeptForClone(leaf, files, end, base.last))
         leaf.kept_for_clones.insert(end.last);
     }
     return leaf;

@@ -284,6 +284,8 @@ TEST(Leaves, WhatRetentionKeepsForClonesIsRestoredAndNoFault) {
     archive.origin = original;
   }
   archive.Chain(26, 28);
+  EXPECT_THAT(KeptForClones(archive), testing::ElementsAre(4));
+  archive.Base(28);
   EXPECT_THAT(KeptForClones(archive), testing::ElementsAre(4, 12));
   for (const int64_t revision : {3, 11, 27})
     EXPECT_EQ(archive.Outcome({.revision = revision}, ModelArchive::kOne), absl::StrCat(revision));
