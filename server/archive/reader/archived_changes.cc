@@ -29,9 +29,11 @@ SeriesWalk ForwardWalk(SeriesWalk::Dependencies deps, const KeyFilter& keys, Vis
           }};
 }
 
-// A restore skips revisions, in which nothing was written.
-bool BeginsTimeline(const Moment& previous, const Moment& next, int64_t reached) {
-  return previous.series != next.series && reached >= previous.revision;
+// A restore skips revisions, in which nothing was written. But a clone's series continues a
+// timeline, and retention removes the first writes of any series.
+bool BeginsTimeline(const Moment& previous, const Moment& next, Revisions skipped) {
+  return skipped.after >= previous.revision && next.series->origin.ok() &&
+         skipped.last <= next.series->origin->timeline.first_revision;
 }
 
 }  // namespace
@@ -109,7 +111,7 @@ absl::Status ArchivedChanges::CrossToBase(const Moment* previous, const Moment& 
     return absl::OkStatus();
   }
   if (previous == nullptr || first_readable <= query.after) return absl::OkStatus();
-  if (!BeginsTimeline(*previous, next, query.after))
+  if (!BeginsTimeline(*previous, next, {query.after, first_readable}))
     extent.gaps.push_back({query.after, base.last});
   if (query.through < base.last) return absl::OkStatus();
   Search vanished{[&](std::string_view key) { return query.keys(key) && !in_base.contains(key); }};
@@ -148,7 +150,7 @@ absl::StatusOr<Extent> ArchivedChanges::ReadBackward(const ChangeQuery& query, b
     if (walk.is_stopped()) break;
     if (!walk.damage().ok()) files_.Warn(std::string(walk.damage().message()));
     if (!earlier.empty() && first_readable > gap.after &&
-        !BeginsTimeline(earlier.back(), each, gap.after))
+        !BeginsTimeline(earlier.back(), each, {gap.after, first_readable}))
       extent.gaps.push_back({gap.after, gap.last});
   }
   return extent;

@@ -273,6 +273,25 @@ absl::StatusOr<Moment> Catalog::FindSince(const When& when) const {
   return moment;
 }
 
+absl::StatusOr<int64_t> Catalog::LatestRevisionAt(const When& when, int64_t earliest) const {
+  const std::vector<Moment> generations = Generations();
+  const auto next = std::ranges::find_if(
+      generations, [&](const Moment& each) { return each.base.last > earliest; });
+  if (next == generations.begin()) return earliest;
+  if (next != generations.end() && earliest >= std::prev(next)->revision) {
+    // A restore skips revisions and time, in which nothing was written.
+    const replica::Timeline timeline = next->series->origin.value_or(Origin()).timeline;
+    const bool is_before_timeline =
+        when.time ? *when.time < timeline.began : earliest <= timeline.first_revision;
+    return is_before_timeline || Find(when).ok() ? earliest : next->base.last;
+  }
+  if (!when.time) return earliest;
+  PINTLE_ASSIGN_OR_RETURN(const Placements places, Place(*when.time, when.now));
+  if (places.empty() || IsAmbiguous(places)) return earliest;
+  const Placement& place = places.front().second;
+  return place.low == earliest ? std::max(earliest, place.high.value_or(0)) : earliest;
+}
+
 std::vector<Stretch> Catalog::Dropped() const {
   std::vector<Stretch> dropped;
   const auto add = [&](const Series& series, int64_t kept) {

@@ -66,6 +66,9 @@ class Catalog {
   // the earliest candidate for an ambiguous time, with a warning, and the first base or the last
   // file for what lies outside the archive. It may lie in a gap, or among the Dropped writes.
   absl::StatusOr<Moment> FindSince(const When& when) const;
+  // The changes after revision `earliest` may be older than `when`, if they lie in a gap or have no
+  // times. Returns the last of those, or else `earliest`.
+  absl::StatusOr<int64_t> LatestRevisionAt(const When& when, int64_t earliest) const;
 
   // For each base, the last revision before the next; oldest first. They keep their bases.
   std::vector<Moment> Generations() const;

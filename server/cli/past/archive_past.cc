@@ -70,6 +70,11 @@ class ArchivePast final : public Past {
     return continued;
   }
 
+  absl::StatusOr<int64_t> LatestRevisionAt(const archive::When& when,
+                                           int64_t earliest) const override {
+    return catalog_.LatestRevisionAt(when, earliest);
+  }
+
   std::vector<archive::Moment> Generations() const override { return catalog_.Generations(); }
 
   absl::StatusOr<archive::Replayed> Replay(const archive::Moment& moment, bool skips_base,

@@ -103,10 +103,12 @@ class OneMember(ArchiveTest):
 
     def test_a_location_that_fails_costs_a_reported_gap_and_no_write(self):
         self.start()
+        put(self.cluster, "key-of-the-past")
         before = put(self.cluster, "key", "before")
         self.wait_archived(before)
         with self.outage():
-            self.cluster.etcdctl("del", "key")
+            self.cluster.etcdctl("del", "key", "--prefix")
+            in_gap = now()
             for i in range(36):  # more compactions than a member holds stores for
                 compact(self.cluster, put(self.cluster, "other", str(i)))
             self.wait_finding("archive", "m1 cannot update the archive")
@@ -119,6 +121,12 @@ class OneMember(ArchiveTest):
         self.assertIn("has a gap between", self.export(f"--at={before + 5}", status=1))
         self.assertEqual(pairs(self.restored()), pairs(self.cluster))
         self.assertIn("may lie in the archive's gap", self.pintle("undo", "--etcd-key=key", status=1))
+        undo = ("undo", "--prefix=key", "--dry-run")
+        after_gap = gap["to"]["revision"] + 1
+        for since in (in_gap, before + 5):
+            self.assertIn(f" --since {after_gap} ", self.pintle(*undo, f"--since={since}", status=1))
+        self.assertIn("key-of-the-past", self.pintle(*undo, f"--since={before + 1}"))
+        self.assertNotIn("key-of-the-past", self.pintle(*undo, f"--since={after_gap}"))
 
     def test_retention_removes_only_what_no_kept_time_needs(self):
         oldest = self.start("--archive-retention=2s")["oldest"]

@@ -15,6 +15,7 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
+#include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/leaves.h"
 #include "server/archive/reader/replay.h"
 #include "tests/unit/base/rounds.h"
@@ -418,6 +419,60 @@ TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
     EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"),
                 HasSubstr("1-00000001 --at 3 "));
     EXPECT_EQ(Catalog::Open(archive.files, "2")->Dropped().size(), restored == 8 ? 0 : 1);
+  }
+}
+
+TEST(SeveralSeries, HaveAGapBetweenThemUnlessARestoreHasSkippedIt) {
+  for (const std::string kind : {"clone", "restore", "restore, then retention"}) {
+    SCOPED_TRACE(kind);
+    ModelArchive archive;
+    archive.BeginEpoch(1, 1);
+    archive.Chain(1, 8);
+    archive.series = kind == "clone" ? ModelArchive::kTwo : "2-00000001";
+    const int64_t first = kind == "restore" ? 20 : 12;
+    if (kind != "clone") {
+      archive.origin.timeline = {.id = 2,
+                                 .began = ModelArchive::TrueTime(first),
+                                 .first_revision = first,
+                                 .ancestors = {{1, 1, 8}}};
+    }
+    archive.BeginEpoch(2, 8);
+    archive.Base(20, /*compacted=*/20);
+    archive.Segment(21, 22);
+    const Catalog catalog = Catalog::Open(archive.files, archive.series).value();
+    const ArchivedChanges changes(archive.files, catalog, /*parallel_reads=*/0);
+    const ChangeQuery all{[](std::string_view) { return true; }};
+    const auto forward = changes.ReadChanges(all, [](const auto&) { return absl::OkStatus(); });
+    const auto backward = changes.ReadBackward(all, false, [](const auto&) { return true; });
+    EXPECT_EQ(forward->gaps.size(), kind == "restore" ? 0 : 1);
+    EXPECT_EQ(backward->gaps.size(), forward->gaps.size());
+    const int64_t latest = kind == "restore" ? 8 : 20;
+    EXPECT_EQ(*catalog.LatestRevisionAt({.time = ModelArchive::TrueTime(15)}, 8), latest);
+    EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 15}, 15), std::max<int64_t>(latest, 15));
+  }
+}
+
+TEST(DamagedArchive, KnowsWhichChangesMayBeOlderThanATime) {
+  for (const std::string kind : {"gap", "gap without a compaction", "late", "whole"}) {
+    SCOPED_TRACE(kind);
+    ModelArchive archive;
+    archive.BeginEpoch(1, 1);
+    archive.Chain(1, 8);
+    archive.lag = kind == "late" ? 1 : 0;
+    if (!kind.starts_with("gap")) archive.Segment(9, 20);
+    archive.lag = 0;
+    archive.Base(20, /*compacted=*/kind == "gap" ? 20 : 1);
+    archive.Segment(21, 22);
+    const Catalog catalog = Catalog::Open(archive.files, "").value();
+    const auto latest_at = [&](int64_t revision) {
+      const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
+      return catalog.LatestRevisionAt(when, catalog.FindSince(when)->revision).value();
+    };
+    for (const int64_t revision : {0, 5, 21, 22})
+      EXPECT_EQ(latest_at(revision), std::max<int64_t>(revision, 1));
+    EXPECT_EQ(latest_at(15), kind == "whole" ? 15 : 20);
+    EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 8}, 8), 8);
+    EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 15}, 15), kind == "gap" ? 20 : 15);
   }
 }
 
