@@ -29,11 +29,12 @@ SeriesWalk ForwardWalk(SeriesWalk::Dependencies deps, const KeyFilter& keys, Vis
           }};
 }
 
-// A restore skips revisions, in which nothing was written. But a clone's series continues a
-// timeline, and retention removes the first writes of any series.
-bool BeginsTimeline(const Moment& previous, const Moment& next, Revisions skipped) {
-  return skipped.after >= previous.revision && next.series->origin.ok() &&
-         skipped.last <= next.series->origin->timeline.first_revision;
+// A restore skips revisions, in which nothing was written. But the archive may lack the last writes
+// before it, and retention removes the first ones after it.
+bool AreSkipped(Revisions missing, const Moment& previous, const Moment& next) {
+  const int64_t reached = std::min(missing.after, previous.revision);
+  return next.series->origin.ok() &&
+         missing.last <= next.series->origin->timeline.LastRevisionWithStateOf(reached);
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ absl::Status ArchivedChanges::CrossToBase(const Moment* previous, const Moment& 
     return absl::OkStatus();
   }
   if (previous == nullptr || first_readable <= query.after) return absl::OkStatus();
-  if (!BeginsTimeline(*previous, next, {query.after, first_readable}))
+  if (!AreSkipped({query.after, first_readable}, *previous, next))
     extent.gaps.push_back({query.after, base.last});
   if (query.through < base.last) return absl::OkStatus();
   Search vanished{[&](std::string_view key) { return query.keys(key) && !in_base.contains(key); }};
@@ -150,7 +151,7 @@ absl::StatusOr<Extent> ArchivedChanges::ReadBackward(const ChangeQuery& query, b
     if (walk.is_stopped()) break;
     if (!walk.damage().ok()) files_.Warn(std::string(walk.damage().message()));
     if (!earlier.empty() && first_readable > gap.after &&
-        !BeginsTimeline(earlier.back(), each, {gap.after, first_readable}))
+        !AreSkipped({gap.after, first_readable}, earlier.back(), each))
       extent.gaps.push_back({gap.after, gap.last});
   }
   return extent;

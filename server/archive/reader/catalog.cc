@@ -277,13 +277,17 @@ absl::StatusOr<int64_t> Catalog::LatestRevisionAt(const When& when, int64_t earl
   const std::vector<Moment> generations = Generations();
   const auto next = std::ranges::find_if(
       generations, [&](const Moment& each) { return each.base.last > earliest; });
-  if (next == generations.begin()) return earliest;
-  if (next != generations.end() && earliest >= std::prev(next)->revision) {
-    // A restore skips revisions and time, in which nothing was written.
-    const replica::Timeline timeline = next->series->origin.value_or(Origin()).timeline;
-    const bool is_before_timeline =
-        when.time ? *when.time < timeline.began : earliest <= timeline.first_revision;
-    return is_before_timeline || Find(when).ok() ? earliest : next->base.last;
+  // The writes in a base have no times.
+  if (next == generations.begin()) return when.time ? next->base.last : earliest;
+  const Moment& previous = *std::prev(next);
+  if (next != generations.end() && earliest >= previous.revision &&
+      (previous.series != next->series ||
+       next->series->SegmentsOf(earliest, earliest + 1).empty())) {
+    if (!when.time && earliest == previous.revision) return earliest;
+    // An original that has gone on beside its copy says nothing about the copy's writes.
+    const absl::StatusOr<Moment> found = Find(when);
+    const bool is_known = found.ok() && found->series->timeline() == next->series->timeline();
+    return is_known ? earliest : next->base.last;
   }
   if (!when.time) return earliest;
   PINTLE_ASSIGN_OR_RETURN(const Placements places, Place(*when.time, when.now));

@@ -84,6 +84,11 @@ class BackupPast final : public Past {
     return std::min(when.revision.value_or(revision_), revision_);
   }
 
+  absl::StatusOr<int64_t> LatestRevisionAt(const archive::When& when,
+                                           int64_t earliest) const override {
+    return when.time ? revision_ : earliest;  // its writes have no times
+  }
+
   std::vector<archive::Moment> Generations() const override { return {{.revision = revision_}}; }
 
   absl::StatusOr<archive::Replayed> Replay(const archive::Moment& moment, bool /*skips_base*/,

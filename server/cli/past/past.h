@@ -62,11 +62,9 @@ class Past {
   // For a bound of a ChangeQuery: the last revision at `when`, which need not be restorable. It is
   // 0 before the beginning, and the newest after the end.
   virtual absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const = 0;
-  // As archive::Catalog has it. Only an archive can have gaps.
-  virtual absl::StatusOr<int64_t> LatestRevisionAt(const archive::When& /*when*/,
-                                                   int64_t earliest) const {
-    return earliest;
-  }
+  // As archive::Catalog has it. `earliest` is the result of RevisionAt.
+  virtual absl::StatusOr<int64_t> LatestRevisionAt(const archive::When& when,
+                                                   int64_t earliest) const = 0;
   // Unlike changes(), also for a moment among dropped writes.
   virtual absl::StatusOr<archive::Values> ValuesAt(const archive::Moment& moment,
                                                    const archive::KeyFilter& keys) const = 0;

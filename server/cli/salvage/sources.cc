@@ -40,15 +40,6 @@ absl::StatusOr<SharedPast> SharedWith(const DamagedMember& member, const archive
   return shared;
 }
 
-// A new timeline may skip revisions, which changes no key.
-int64_t LastRevisionWithStateOf(int64_t revision, const replica::Timeline& timeline) {
-  const std::vector<replica::Timeline::Ancestor> lineage = timeline.LineageAt(INT64_MAX);
-  for (size_t i = lineage.size(); i-- > 1;) {
-    if (lineage[i].last_revision == revision) revision = lineage[i - 1].first_revision;
-  }
-  return revision;
-}
-
 void CompareChange(const archive::Change& change, const MissingRecords& missing,
                    MissingRecords::Offer& offer) {
   kv::KeyValueView pair = change.pair;
@@ -103,7 +94,7 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
         "with the same flags share; to use it regardless, add --accept-data-loss");
   }
   int64_t last = read.ok() ? moment.revision : 0;
-  if (head.first_readable <= last) last = LastRevisionWithStateOf(last, member.origin.timeline);
+  if (head.first_readable <= last) last = member.origin.timeline.LastRevisionWithStateOf(last);
   const size_t taken = missing.Accept(std::move(offer), head.first_readable, last);
   Say(absl::StrCat("Took ", taken, taken == 1 ? " record" : " records", " from ", name, "."));
   return absl::OkStatus();

@@ -32,6 +32,14 @@ std::vector<Timeline::Ancestor> Timeline::LineageAt(int64_t revision) const {
   return lineage;
 }
 
+int64_t Timeline::LastRevisionWithStateOf(int64_t revision) const {
+  const std::vector<Ancestor> lineage = LineageAt(INT64_MAX);
+  for (size_t i = lineage.size(); i-- > 1;) {
+    if (lineage[i].last_revision == revision) revision = lineage[i - 1].first_revision;
+  }
+  return revision;
+}
+
 void ToProto(const Timeline& timeline, pintlepb::Timeline& message) {
   message.set_id(timeline.id);
   message.set_kind(static_cast<uint32_t>(timeline.kind));

@@ -46,6 +46,8 @@ struct Timeline {
   bool is_pending() const { return id == 0 && kind == Kind::kRestored; }
   // With this one in front, as of `revision`.
   std::vector<Ancestor> LineageAt(int64_t revision) const;
+  // A new timeline may skip revisions, which changes no key.
+  int64_t LastRevisionWithStateOf(int64_t revision) const;
 };
 
 // A cluster that was never recovered or restored has no record, and its own ID as its timeline's.

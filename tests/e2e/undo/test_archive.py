@@ -128,6 +128,21 @@ class OneMember(ArchiveTest):
         self.assertIn("key-of-the-past", self.pintle(*undo, f"--since={before + 1}"))
         self.assertNotIn("key-of-the-past", self.pintle(*undo, f"--since={after_gap}"))
 
+    def test_undo_since_a_time_leaves_deletions_without_a_time_alone(self):
+        self.cluster = self.new_cluster()
+        self.cluster.start()
+        for key in ("old/key", "new/key"):
+            put(self.cluster, key)
+        self.cluster.etcdctl("del", "old/key")
+        since = f"--since={now()}"
+        self.cluster.stop()
+        self.cluster.members[0].arguments.append(f"--archive={self.archive}")
+        self.cluster.start()
+        self.wait_archived(1)
+        self.cluster.etcdctl("del", "new/key")
+        self.assertIn("came before --since", self.pintle("undo", "--prefix=old/", since, "--dry-run", status=1))
+        self.assertRegex(self.pintle("undo", "--prefix=new/", since, "--dry-run", "--overwrite"), "create +new/key")
+
     def test_retention_removes_only_what_no_kept_time_needs(self):
         oldest = self.start("--archive-retention=2s")["oldest"]
 

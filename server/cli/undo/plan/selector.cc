@@ -108,9 +108,10 @@ class LastLossFinder {
   absl::Status CheckNoGap(const archive::Extent& extent) const {
     if (extent.gaps.empty()) return absl::OkStatus();
     const int64_t after = std::ranges::max(extent.gaps, {}, &archive::Extent::Gap::after).after;
-    return Obstacle(
-        StrCat("the deletion may lie in the archive's gap after revision ", after),
-        "For the last state before the gap, run: " + request_.Again({}, StrCat("--at ", after)));
+    return Obstacle(StrCat("the deletion may lie in the archive's gap after revision ", after),
+                    StrCat("For the last state before the gap, run: ",
+                           request_.Again({}, StrCat("--at ", after)),
+                           "\nFor earlier deletions, run: ", request_.History()));
   }
 
   absl::Status NoDeletion(bool exists) const {
@@ -165,21 +166,6 @@ absl::Status StartAt(const Past& past, const archive::When& when, Selector& sele
   return absl::OkStatus();
 }
 
-// Otherwise, undo would also reverse changes from before the window.
-absl::Status CheckStartIsKnown(const Past& past, const UndoRequest& request, int64_t after) {
-  const std::optional<archive::When>& since = request.selection.since;
-  if (!since || !request.selection.command.empty()) return absl::OkStatus();
-  archive::When start{.revision = after};
-  if (since->time) start = {.time = *since->time - absl::Milliseconds(1)};
-  PINTLE_ASSIGN_OR_RETURN(const int64_t latest, past.LatestRevisionAt(start, after));
-  if (latest == after) return absl::OkStatus();
-  return Obstacle(StrCat("the archive does not tell which changes up to revision ", latest,
-                         " came before --since"),
-                  StrCat("For the later changes, run: ",
-                         request.Again({"--since"}, StrCat("--since ", latest + 1)),
-                         "\nTo include earlier ones, choose a revision with `pintle history`."));
-}
-
 }  // namespace
 
 bool Selector::Selects(int64_t revision, const ChangeAuthor& author) const {
@@ -232,7 +218,11 @@ absl::StatusOr<Selector> FindSelector(Past& past, const UndoRequest& request,
     // A compaction has removed deletions, and the versions before edits.
     if (past.name() != "archive" && selection.since && selection.since->revision)
       PINTLE_RETURN_IF_ERROR(past.Find({.revision = std::max<int64_t>(window.after, 1)}).status());
-    PINTLE_RETURN_IF_ERROR(CheckStartIsKnown(past, request, window.after));
+    if (selection.since && selection.command.empty()) {
+      archive::When start{.revision = window.after};
+      if (selection.since->time) start = {.time = *selection.since->time - absl::Milliseconds(1)};
+      PINTLE_ASSIGN_OR_RETURN(selector.latest_start, past.LatestRevisionAt(start, window.after));
+    }
     selector.after = window.after;
     selector.until = window.through;
     return selector;

@@ -21,6 +21,7 @@ struct Selector {
   const Selection& selection;
   int64_t after = 0;
   int64_t until = INT64_MAX;
+  int64_t latest_start = 0;  // the changes up to this revision may be older than --since
   // Without a window: the target returns to this state, which is that of `after`.
   std::optional<archive::Moment> moment{};
   absl::Time time = absl::InfiniteFuture();  // of that state, if it is known

@@ -423,19 +423,15 @@ TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
 }
 
 TEST(SeveralSeries, HaveAGapBetweenThemUnlessARestoreHasSkippedIt) {
-  for (const std::string kind : {"clone", "restore", "restore, then retention"}) {
+  for (const std::string kind : {"clone", "restore", "retention", "lost end", "running original"}) {
     SCOPED_TRACE(kind);
     ModelArchive archive;
     archive.BeginEpoch(1, 1);
-    archive.Chain(1, 8);
+    archive.Chain(1, kind == "lost end" ? 7 : kind == "running original" ? 18 : 8);
     archive.series = kind == "clone" ? ModelArchive::kTwo : "2-00000001";
-    const int64_t first = kind == "restore" ? 20 : 12;
-    if (kind != "clone") {
-      archive.origin.timeline = {.id = 2,
-                                 .began = ModelArchive::TrueTime(first),
-                                 .first_revision = first,
-                                 .ancestors = {{1, 1, 8}}};
-    }
+    const int64_t first = kind == "restore" || kind == "lost end" ? 20 : 12;
+    if (kind != "clone")
+      archive.origin.timeline = {.id = 2, .first_revision = first, .ancestors = {{1, 1, 8}}};
     archive.BeginEpoch(2, 8);
     archive.Base(20, /*compacted=*/20);
     archive.Segment(21, 22);
@@ -446,31 +442,30 @@ TEST(SeveralSeries, HaveAGapBetweenThemUnlessARestoreHasSkippedIt) {
     const auto backward = changes.ReadBackward(all, false, [](const auto&) { return true; });
     EXPECT_EQ(forward->gaps.size(), kind == "restore" ? 0 : 1);
     EXPECT_EQ(backward->gaps.size(), forward->gaps.size());
-    const int64_t latest = kind == "restore" ? 8 : 20;
-    EXPECT_EQ(*catalog.LatestRevisionAt({.time = ModelArchive::TrueTime(15)}, 8), latest);
-    EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 15}, 15), std::max<int64_t>(latest, 15));
+    EXPECT_EQ(*catalog.LatestRevisionAt({.time = ModelArchive::TrueTime(15)}, 8), 20);
+    EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 15}, 15), 20);
   }
 }
 
 TEST(DamagedArchive, KnowsWhichChangesMayBeOlderThanATime) {
-  for (const std::string kind : {"gap", "gap without a compaction", "late", "whole"}) {
+  for (const std::string kind : {"gap", "gap without a compaction", "late", "lost file", "whole"}) {
     SCOPED_TRACE(kind);
     ModelArchive archive;
     archive.BeginEpoch(1, 1);
-    archive.Chain(1, 8);
+    archive.Chain(3, 8);
     archive.lag = kind == "late" ? 1 : 0;
-    if (!kind.starts_with("gap")) archive.Segment(9, 20);
+    if (!kind.starts_with("gap")) archive.Segment(kind == "lost file" ? 11 : 9, 20);
     archive.lag = 0;
-    archive.Base(20, /*compacted=*/kind == "gap" ? 20 : 1);
+    archive.Base(20, /*compacted=*/kind == "gap without a compaction" ? 1 : 20);
     archive.Segment(21, 22);
     const Catalog catalog = Catalog::Open(archive.files, "").value();
     const auto latest_at = [&](int64_t revision) {
       const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
       return catalog.LatestRevisionAt(when, catalog.FindSince(when)->revision).value();
     };
-    for (const int64_t revision : {0, 5, 21, 22})
-      EXPECT_EQ(latest_at(revision), std::max<int64_t>(revision, 1));
-    EXPECT_EQ(latest_at(15), kind == "whole" ? 15 : 20);
+    for (const int64_t revision : {5, 21, 22}) EXPECT_EQ(latest_at(revision), revision);
+    EXPECT_EQ(latest_at(15), kind == "whole" || kind == "lost file" ? 15 : 20);
+    EXPECT_EQ(*catalog.LatestRevisionAt({.time = ModelArchive::TrueTime(2)}, 0), 3);
     EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 8}, 8), 8);
     EXPECT_EQ(*catalog.LatestRevisionAt({.revision = 15}, 15), kind == "gap" ? 20 : 15);
   }
