@@ -121,12 +121,16 @@ class OneMember(ArchiveTest):
         self.assertIn("has a gap between", self.export(f"--at={before + 5}", status=1))
         self.assertEqual(pairs(self.restored()), pairs(self.cluster))
         self.assertIn("may lie in the archive's gap", self.pintle("undo", "--etcd-key=key", status=1))
+        put(self.cluster, "key-of-today")
+        self.cluster.etcdctl("del", "key-of-today")
         undo = ("undo", "--prefix=key", "--dry-run")
         after_gap = gap["to"]["revision"] + 1
         for since in (in_gap, before + 5):
             self.assertIn(f" --since {after_gap} ", self.pintle(*undo, f"--since={since}", status=1))
         self.assertIn("key-of-the-past", self.pintle(*undo, f"--since={before + 1}"))
-        self.assertNotIn("key-of-the-past", self.pintle(*undo, f"--since={after_gap}"))
+        later = self.pintle(*undo, f"--since={after_gap}")
+        self.assertIn("key-of-today", later)
+        self.assertNotIn("key-of-the-past", later)
 
     def test_undo_since_a_time_leaves_deletions_without_a_time_alone(self):
         self.cluster = self.new_cluster()
