@@ -138,14 +138,20 @@ class OneMember(ArchiveTest):
         for key in ("old/key", "new/key"):
             put(self.cluster, key)
         self.cluster.etcdctl("del", "old/key")
+        maps = "/api/v1/namespaces/default/configmaps"
+        self.cluster.api().must("POST", maps, {"metadata": {"name": "held", "finalizers": ["example.com/hold"]}})
+        self.cluster.api().must("DELETE", maps + "/held")
         since = f"--since={now()}"
         self.cluster.stop()
         self.cluster.members[0].arguments.append(f"--archive={self.archive}")
         self.cluster.start()
         self.wait_archived(1)
         self.cluster.etcdctl("del", "new/key")
-        self.assertIn("came before --since", self.pintle("undo", "--prefix=old/", since, "--dry-run", status=1))
-        self.assertRegex(self.pintle("undo", "--prefix=new/", since, "--dry-run", "--overwrite"), "create +new/key")
+        self.cluster.api().patch(maps + "/held", {"metadata": {"finalizers": None}})
+        for scope in ("--prefix=old/", "--namespace=default"):
+            self.assertIn("came before --since", self.pintle("undo", scope, since, "--dry-run", status=1))
+        self.assertRegex(self.pintle("undo", "--prefix=new/", since, "--dry-run", "--overwrite", "--delete-created"),
+                         "create +new/key")
 
     def test_retention_removes_only_what_no_kept_time_needs(self):
         oldest = self.start("--archive-retention=2s")["oldest"]

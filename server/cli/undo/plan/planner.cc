@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
+#include "server/cli/core/plan.h"
 #include "server/cli/undo/object_rules.h"
 #include "server/cli/undo/plan/narrowing.h"
 
@@ -385,6 +386,28 @@ class UndoPlanner {
   std::set<std::string_view> renewed_releases_;
 };
 
+// The revision of the first write that the choice reverses; INT64_MAX if there is none.
+int64_t FirstReversed(const UndoRequest& request, const Cascade& cascade,
+                      const UndoChoice& choice) {
+  if (!choice.why_left.empty()) return INT64_MAX;
+  const Life& life = *choice.life;
+  if (choice.is_unwanted) return life.creation->revision;
+  int64_t first =
+      request.overwrites && !life.edits.empty() ? life.edits.front().revision : INT64_MAX;
+  for (const Life* each : {&life, &cascade.Origin(life)}) {
+    if (choice.is_lost && each->deletion) first = std::min(first, each->deletion->revision);
+  }
+  return first;
+}
+
+absl::Status MayBeOlderThanWindow(const UndoRequest& request, int64_t revision) {
+  return Obstacle(
+      StrCat("cannot tell which changes up to revision ", revision, " came before --since"),
+      StrCat(
+          "To leave them out, run: ", request.Again({"--since"}, StrCat("--since ", revision + 1)),
+          "\nTo include some, give --since a revision that `pintle history` shows."));
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, const UndoScope& scope,
@@ -406,6 +429,10 @@ absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, con
   }
   PINTLE_RETURN_IF_ERROR(Narrow(request, cascade, choices, warnings));
   planner.LeaveUnsafeChoices(choices);
+  for (const UndoChoice& each : choices) {
+    if (FirstReversed(request, cascade, each) <= scope.selector.latest_start)
+      return MayBeOlderThanWindow(request, scope.selector.latest_start);
+  }
   return choices;
 }
 

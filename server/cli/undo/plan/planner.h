@@ -26,7 +26,8 @@ struct UndoChoice {
   bool is_unwanted = false;  // the selection has created it, and it is to be deleted
 };
 
-// Ordered by key. NOT_FOUND: --only or --exclude matches nothing.
+// Ordered by key. NOT_FOUND: --only or --exclude matches nothing. It also fails if it would
+// reverse a change that may be older than --since.
 absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, const UndoScope& scope,
                                                  std::vector<std::string>& warnings);
 

@@ -162,23 +162,6 @@ class UndoScopeReader {
     return lives_.Follow(std::move(followed));
   }
 
-  // Undo must not reverse a change from before --since.
-  absl::Status CheckIsInWindow(const archive::Change& change) const {
-    // In a gap, a creation may have replaced a deleted key.
-    const bool may_be_edit = change.pair.version > 1 || selector_.after > 0;
-    const bool may_be_reversed =
-        change.id.tombstone || request_.deletes_created || (request_.overwrites && may_be_edit);
-    if (change.id.revision.main > selector_.latest_start || !may_be_reversed ||
-        !selection_.MatchesKey(change.pair.key))
-      return absl::OkStatus();
-    return Obstacle(
-        StrCat("the ", past_.name(), " does not tell which changes up to revision ",
-               selector_.latest_start, " came before --since"),
-        StrCat("For the later changes, run: ",
-               request_.Again({"--since"}, StrCat("--since ", selector_.latest_start + 1)),
-               "\nTo include earlier ones, choose a revision with `pintle history`."));
-  }
-
   absl::Status ReadWindow() {
     archive::KeySet keys;
     std::set<std::string> prefixes;
@@ -212,7 +195,6 @@ class UndoScopeReader {
       } else if (is_object != (decoder_ != nullptr)) {
         if (is_selected) scope_.left_out.emplace(key);
       } else if (is_selected || (is_object && change.id.tombstone && !keys.empty())) {
-        if (is_selected) PINTLE_RETURN_IF_ERROR(CheckIsInWindow(change));
         keys.emplace(key);  // any deleted object may turn out to be a dependent
       }
       return absl::OkStatus();
