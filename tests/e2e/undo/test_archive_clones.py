@@ -108,7 +108,8 @@ class Clones(ArchiveTest):
         location = f"--from={self.archive}"
         wait_for("retention", lambda: put(self.cluster, "time") and "(gap)" in pintle("archive", "list", location).stdout)
         self.cluster.stop()
-        self.assertIn(f"A gap follows revision {shared},", pintle("archive", "verify", location, f"--series={series}").stdout)
+        verified = pintle("archive", "verify", "--offline", location, f"--series={series}")
+        self.assertIn(f"A gap follows revision {shared},", verified.stdout)
         self.assertEqual(pairs(self.restored(f"--series={series}", f"--at={shared}")), expected)
 
     def test_a_clone_of_an_idle_cluster(self) -> None:
