@@ -6,4 +6,6 @@ pintle_library(pintle_base
   PRIVATE_DEPS absl::int128 spdlog::spdlog)
 # Apart from pintle_base, so that the installed client library needs no ISA-L.
 pintle_library(pintle_crc32c SOURCES crc32c.cc PRIVATE_DEPS PkgConfig::ISAL)
+# Likewise for RE2.
+pintle_library(pintle_visible_text COLD shell_word.cc visible_text.cc PRIVATE_DEPS absl::strings PkgConfig::RE2)
 add_subdirectory(crypto)

@@ -5,7 +5,7 @@
 add_subdirectory(storage)
 add_subdirectory(replica)
 pintle_library(pintle_member
-  DEPS pintle_raft pintle_kv pintle_watch pintle_net pintle_proto Threads::Threads absl::flat_hash_map absl::str_format
+  DEPS pintle_raft pintle_kv pintle_watch pintle_net pintle_proto pintle_visible_text Threads::Threads absl::flat_hash_map absl::str_format
   PRIVATE_DEPS pintle_asio pintle_leveldb OpenSSL::SSL ${SNAPPY_LIBRARY})
 
 # etcd's API, files and metrics.

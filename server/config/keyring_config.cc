@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/address.h"
 #include "base/status_macros.h"
+#include "object/yaml_text.h"
 #include "server/config/default_host.h"
 #include "server/config/flag_setters.h"
 #include "server/keyring/keyring.h"
@@ -145,7 +145,7 @@ void ApplyKeyring(Config& config, const keyring::Keyring& keyring) {
 std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string& stem) {
   std::string text;
   const auto add = [&text](const char* key, const std::string& value) {
-    absl::StrAppend(&text, key, ": '", absl::StrReplaceAll(value, {{"'", "''"}}), "'\n");
+    absl::StrAppend(&text, key, ": ", YamlText(value), "\n");
   };
   const auto add_tls = [&](const char* key) {
     absl::StrAppend(&text, key, ":\n");  // with a CA, certificates are required

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/shell_word.h"
 #include "server/activity/printable.h"
 #include "server/backup/status_text.h"
 #include "server/health/agreement.h"
@@ -46,12 +47,12 @@ Finding Unresponsive(const Survey& survey, const MemberReport& report) {
                    report.subject());
   }
   if (report.member.name.empty()) {
-    return Problem(
-        kinds::kMemberUnstarted, absl::StrCat(name, " (", urls, ") has never started"),
-        CanWrite(survey)
-            ? absl::StrCat("Start it, or drop it with `pintle member remove ", name, "`.")
-            : "Start it.",
-        report.subject());
+    return Problem(kinds::kMemberUnstarted, absl::StrCat(name, " (", urls, ") has never started"),
+                   CanWrite(survey)
+                       ? absl::StrCat("Start it, or drop it with `pintle member remove ",
+                                      base::ShellWord(name), "`.")
+                       : "Start it.",
+                   report.subject());
   }
   const std::string text = survey.observer.empty()
                                ? absl::StrCat(name, " does not respond (", report.error, ")")
@@ -76,7 +77,7 @@ Finding Unresponsive(const Survey& survey, const MemberReport& report) {
       kinds::kMemberUnreachable, text,
       CanWrite(survey)
           ? absl::StrCat("Start it. If its data or machine is lost, run `pintle member replace ",
-                         name,
+                         base::ShellWord(name),
                          "` on the machine that takes its place. If it runs, check the network and "
                          "its address.")
           : "Start it, or check the network.",
@@ -128,8 +129,9 @@ Finding Moved(const Survey& survey, const MemberReport& report) {
       absl::StrCat(report.label(), " responds at ", report.url, ", but is listed at ",
                    absl::StrJoin(report.member.peer_urls, ",")),
       absl::StrCat(CanWrite(survey) ? "If it has moved" : "Once the cluster has a quorum",
-                   ", run `etcdctl member update ", absl::Hex(report.member.id), " --peer-urls=",
-                   report.url, "`. If it runs on a copy of the data, stop it instead."),
+                   ", run `etcdctl member update ", absl::Hex(report.member.id),
+                   " --peer-urls=", base::ShellWord(report.url),
+                   "`. If it runs on a copy of the data, stop it instead."),
       report.subject());
 }
 
@@ -324,7 +326,7 @@ void DiagnoseHistories(const Survey& survey, const MemberReport& report, Finding
       kinds::kHistoryDiverged,
       absl::StrCat(name, " has committed other writes than ", rival->label()),
       survey.HasQuorum()
-          ? absl::StrCat("Stop it, and run `pintle member replace ", name,
+          ? absl::StrCat("Stop it, and run `pintle member replace ", base::ShellWord(name),
                          "` on its machine; that saves its writes as a backup first.")
           : absl::StrCat("Start the members that are down. If that gives no quorum, stop all other "
                          "members, and run `pintle member recover` on ",

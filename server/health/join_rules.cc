@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/health/links.h"
 #include "server/health/quorum_rules.h"
@@ -76,7 +77,7 @@ absl::Status CheckNoConflict(const Survey& survey, const Joiner& self, const Mem
                                    absl::StrJoin(report.member.peer_urls, ",")),
                       absl::StrCat("Choose another name and address or, if that member is lost, "
                                    "use `pintle member replace ",
-                                   report.label(), "`."));
+                                   base::ShellWord(report.label()), "`."));
     }
   }
   return absl::OkStatus();

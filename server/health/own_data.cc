@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "base/shell_word.h"
 #include "server/replica/member/member.h"
 
 namespace pintle::server::health {
@@ -30,7 +31,7 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
             path,
         "If it was only down for long, delete that directory. If a disk was rolled back, it may "
         "hold writes that the cluster lacks: first run `pintle salvage FILE --data-dir " +
-            path + "`."));
+            base::ShellWord(path) + "`."));
   }
   if (data.meeting && data.has_yielded()) {
     const replica::Meeting meeting = WithRunningMembers(*data.meeting, survey);

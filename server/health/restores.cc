@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/shell_word.h"
 
 namespace pintle::server::health {
 namespace {
@@ -21,8 +22,8 @@ replica::RestoreOrigin OriginOf(const MemberReport& report) {
 
 std::string RejoinAdvice(const std::string& name) {
   return absl::StrCat(
-      "The others run without it. To rejoin them, stop it and run `pintle member replace ", name,
-      "` on its machine.");
+      "The others run without it. To rejoin them, stop it and run `pintle member replace ",
+      base::ShellWord(name), "` on its machine.");
 }
 
 Finding AwaitingRestore(const Survey& survey, const Subject& subject) {

@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/crypto/public_keys.h"
 #include "base/crypto/signed_token.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/release.h"
+#include "object/yaml_text.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -77,8 +79,8 @@ void AddConfigMap(const SharedConfigMap& map, std::vector<JoinObject>& objects) 
 absl::StatusOr<json> ClusterInfo(const JoinSettings& settings) {
   const std::string kubeconfig = absl::StrCat(
       "apiVersion: v1\nkind: Config\nclusters:\n- name: \"\"\n  cluster:\n    server: ",
-      settings.server, "\n    certificate-authority-data: ", absl::Base64Escape(settings.ca_bundle),
-      "\n");
+      YamlText(settings.server),
+      "\n    certificate-authority-data: ", absl::Base64Escape(settings.ca_bundle), "\n");
   const std::string header =
       crypto::Base64Url(json{{"alg", "HS256"}, {"kid", settings.token_id}}.dump());
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<crypto::Signatures> key,
@@ -94,8 +96,9 @@ std::string ClusterConfiguration(const JoinSettings& settings) {
   return absl::StrCat(
       "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
       "kubernetesVersion: ",
-      KubernetesVersion(), "\ncontrolPlaneEndpoint: \"", settings.endpoint(),
-      "\"\nnetworking:\n  dnsDomain: cluster.local\n  podSubnet: \"", settings.pod_cidr, "\"\n");
+      KubernetesVersion(), "\ncontrolPlaneEndpoint: ", YamlText(settings.endpoint()),
+      "\nnetworking:\n  dnsDomain: cluster.local\n  podSubnet: ", YamlText(settings.pod_cidr),
+      "\n");
 }
 
 std::string KubeletConfiguration(const JoinSettings& settings) {
@@ -115,8 +118,8 @@ rotateCertificates: true
 staticPodPath: /etc/kubernetes/manifests
 clusterDomain: cluster.local
 clusterDNS:
-- ")",
-                      settings.cluster_dns, "\"\n");
+- )",
+                      YamlText(settings.cluster_dns), "\n");
 }
 
 json TokenSecret(const JoinSettings& settings) {
@@ -163,8 +166,8 @@ absl::StatusOr<std::vector<JoinObject>> JoinObjects(const JoinSettings& settings
 absl::StatusOr<std::string> JoinCommandLine(const JoinSettings& settings) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<crypto::PublicKey> keys,
                           crypto::ReadPublicKeys(settings.ca_bundle));
-  std::string line = absl::StrCat("kubeadm join ", settings.endpoint(), " --token ",
-                                  settings.token_id, ".", settings.token_secret);
+  std::string line = absl::StrCat("kubeadm join ", base::ShellWord(settings.endpoint()),
+                                  " --token ", settings.token_id, ".", settings.token_secret);
   for (const crypto::PublicKey& key : keys) {
     std::string
         digest;  // a key's id is the SHA-256 of its SubjectPublicKeyInfo, as kubeadm's pin is

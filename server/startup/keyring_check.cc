@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
@@ -73,8 +74,8 @@ std::string RestoreCommandFor(const Config& config) {
   return absl::StrFormat(
       "pintle snapshot restore FILE --data-dir=NEW --name=%s --initial-cluster=%s "
       "--initial-advertise-peer-urls=%s",
-      config.name, absl::StrJoin(members, ","),
-      absl::StrJoin(config.initial_advertise_peer_urls, ","));
+      base::ShellWord(config.name), base::ShellWord(absl::StrJoin(members, ",")),
+      base::ShellWord(absl::StrJoin(config.initial_advertise_peer_urls, ",")));
 }
 
 std::string KeyringText(const keyring::Keyring& keys) {
@@ -89,12 +90,13 @@ absl::Status UnrelatedData(const Config& config, const keyring::Keyring& keys,
           "%s, but %s holds the data of an unrelated single member (%x "
           "at %s), which would run as a cluster of one; the data was not changed",
           KeyringText(keys), config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
-      absl::StrFormat("to start the new cluster empty, move %s away or use another --data-dir. To "
-                      "keep the data, start with the previous settings, run `pintle snapshot save "
-                      "FILE`, and restore that file on every member; on this one: `%s`. To run "
-                      "this member alone, set --initial-cluster=%s=%s",
-                      config.data_dir, RestoreCommandFor(config), config.name,
-                      config.initial_advertise_peer_urls.front()));
+      absl::StrFormat(
+          "to start the new cluster empty, move %s away or use another --data-dir. To "
+          "keep the data, start with the previous settings, run `pintle snapshot save "
+          "FILE`, and restore that file on every member; on this one: `%s`. To run "
+          "this member alone, set --initial-cluster=%s",
+          config.data_dir, RestoreCommandFor(config),
+          base::ShellWord(config.name + "=" + config.initial_advertise_peer_urls.front())));
 }
 
 absl::Status MemberListIgnored(const keyring::Keyring& keys) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/shell_word.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::storage {
@@ -16,7 +17,7 @@ Layout Locate(FileSystem& files, const Place& given) {
   };
   if (files.Exists(given.data_dir + kRollbackReadyPath))
     return interrupted("a rollback to etcd was interrupted. Finish it: pintle rollback --data-dir=",
-                       given.data_dir);
+                       base::ShellWord(given.data_dir));
   if (is_migrated) return {DataKind::kMigrated, own};
   for (const char* name : kIdentityCopies) {
     if (files.Exists(given.data_dir + kMemberPath + name)) return {DataKind::kNative, given};

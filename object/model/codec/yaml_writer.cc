@@ -6,75 +6,10 @@
 
 #include "object/model/document/json_write.h"
 #include "object/text.h"
-#include "object/yaml_scalar.h"
+#include "object/yaml_text.h"
 
 namespace pintle::model {
 namespace {
-
-// Characters that JSON leaves as they are and YAML may not have, or takes for line breaks.
-struct Escape {
-  std::string_view bytes, written;
-};
-constexpr Escape kYamlEscapes[] = {{"\x7F", "\\x7F"},           {"\xC2\x85", "\\N"},
-                                   {"\xE2\x80\xA8", "\\L"},     {"\xE2\x80\xA9", "\\P"},
-                                   {"\xEF\xBB\xBF", "\\uFEFF"}, {"\xEF\xBF\xBE", "\\uFFFE"},
-                                   {"\xEF\xBF\xBF", "\\uFFFF"}};
-
-bool IsC1(std::string_view text, size_t at) {
-  return text[at] == '\xC2' && at + 1 < text.size() && static_cast<uint8_t>(text[at + 1]) < 0xA0;
-}
-
-bool NeedsEscape(std::string_view text) {
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<uint8_t>(text[i]);
-    if ((byte < 0x20 && byte != '\n' && byte != '\t') || IsC1(text, i)) return true;
-  }
-  return std::any_of(std::begin(kYamlEscapes), std::end(kYamlEscapes),
-                     [&](const Escape& escape) { return Contains(text, escape.bytes); });
-}
-
-std::string QuotedYaml(const std::string& text) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  const std::string json = Dump(text);
-  std::string out;
-  for (size_t i = 0; i < json.size();) {
-    const std::string_view rest = std::string_view(json).substr(i);
-    const auto* escape = std::find_if(std::begin(kYamlEscapes), std::end(kYamlEscapes),
-                                      [&](const Escape& e) { return rest.starts_with(e.bytes); });
-    if (escape != std::end(kYamlEscapes)) {
-      out += escape->written;
-      i += escape->bytes.size();
-    } else if (IsC1(json, i)) {
-      const auto byte = static_cast<uint8_t>(json[i + 1]);
-      out += {'\\', 'x', kDigits[byte >> 4], kDigits[byte & 15]};
-      i += 2;
-    } else {
-      out += json[i++];
-    }
-  }
-  return out;
-}
-
-// Whether it stands for itself without quotes. Rather too few than too many.
-bool IsPlainScalar(const std::string& text) {
-  if (text.empty() || text.back() == ' ' || text.back() == ':' || text == "<<" ||
-      text.starts_with(".."))
-    return false;
-  const auto is_letter = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-  };
-  if (!is_letter(text[0]) && text[0] != '/' && text[0] != '_' && text[0] != '.' && text[0] != '$')
-    return false;
-  for (const char c : text) {
-    if (static_cast<uint8_t>(c) < 0x20 || static_cast<uint8_t>(c) > 0x7E) return false;
-  }
-  if (Contains(text, ": ") || Contains(text, " #")) return false;
-  if (text == "." || Lower(text) == ".nan" || Lower(text) == ".inf" || Lower(text) == "null")
-    return false;
-  // Dates are texts here and times elsewhere.
-  const bool like_date = text.size() >= 8 && text[4] == '-' && text[0] >= '0' && text[0] <= '9';
-  return !like_date && std::holds_alternative<std::string_view>(PlainYamlScalar(text));
-}
 
 class YamlWriter {
  public:
@@ -104,7 +39,7 @@ class YamlWriter {
     for (const auto& [name, value] : object.items()) {
       if (!begun) Indent(indent);
       begun = false;
-      out_ += IsPlainScalar(name) ? name : QuotedYaml(name);
+      out_ += YamlText(name);
       out_ += ':';
       // Lists stand under their key, not further in.
       Value(value, value.is_array() ? indent : indent + 2, false);
@@ -127,9 +62,9 @@ class YamlWriter {
     }
     const std::string& text = value.get_ref<const std::string&>();
     const bool block = text.find('\n') != std::string::npos && text[0] != '\n' && text[0] != ' ' &&
-                       text[0] != '\t' && !NeedsEscape(text);
+                       text[0] != '\t' && !NeedsYamlEscape(text);
     if (!block) {
-      out_ += IsPlainScalar(text) ? text : QuotedYaml(text);
+      out_ += YamlText(text);
       return;
     }
     out_ += text.ends_with("\n\n") ? "|+" : text.ends_with('\n') ? "|" : "|-";

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/archive/reader/own_series.h"
 #include "server/backup/origin.h"
@@ -97,7 +98,7 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
                                                 archive::TimeText(*when.time))
                                  : absl::StrCat("with --at ", moment.revision);
   if (!options.source.series.empty())
-    absl::StrAppend(&request.for_others, " --series ", options.source.series);
+    absl::StrAppend(&request.for_others, " --series ", base::ShellWord(options.source.series));
   return scratch;
 }
 

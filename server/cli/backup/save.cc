@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/address.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_snapshot.h"
@@ -158,7 +159,8 @@ absl::Status SaveFrom(Client& client, const BackupPlace& place, size_t keep, Run
 
 absl::Status CheckIsIntendedMember(Client& client, const Installation* member) {
   const std::string address = AddressOf(client);
-  const std::string advice = "To save whatever listens there, use --endpoint " + address + ".";
+  const std::string advice =
+      "To save whatever listens there, use --endpoint " + base::ShellWord(address) + ".";
   const auto identity = member == nullptr ? std::nullopt : IdentityOf(member->config);
   // Clusters with the same flags have the same IDs, so those alone do not tell.
   if (identity && CheckStopped(member->config).ok()) {

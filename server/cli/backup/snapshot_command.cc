@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
@@ -148,8 +149,8 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
       "and the same --initial-cluster%s.\n",
       request.name.c_str(), arguments.data_dir.c_str(), restored.revision, restored.records,
       restored.leases, restored.users, restored.roles, request.for_others.c_str(),
-      arguments.name.c_str(), arguments.data_dir.c_str(),
-      arguments.wal_dir.empty() ? "" : (" --wal-dir=" + arguments.wal_dir).c_str(),
+      base::ShellWord(arguments.name).c_str(), base::ShellWord(arguments.data_dir).c_str(),
+      arguments.wal_dir.empty() ? "" : (" --wal-dir=" + base::ShellWord(arguments.wal_dir)).c_str(),
       arguments.initial_cluster_token == "etcd-cluster" ? "" : " and --initial-cluster-token");
   std::fflush(stdout);
   return ReportOrigin(*snapshot);

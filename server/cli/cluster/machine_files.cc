@@ -23,6 +23,8 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "object/yaml.h"
+#include "object/yaml_text.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/listing.h"
 #include "server/cli/core/terminal.h"
@@ -63,8 +65,24 @@ std::vector<std::string> NamedFilesOf(Config config) {
   return paths;
 }
 
-std::string YamlQuoted(const std::string& value) {
-  return absl::StrCat("'", absl::StrReplaceAll(value, {{"'", "''"}}), "'");
+// Names the files under `from` in `to` instead, whose name may need quotes where `from` had none.
+std::string WithFilesMoved(const std::string& settings, const std::string& from,
+                           const std::string& to) {
+  const auto moved = [&](std::string_view text) {
+    return absl::StrReplaceAll(std::string(text), {{from + "/", to + "/"}});
+  };
+  std::vector<std::string> lines = absl::StrSplit(settings, '\n');
+  for (std::string& line : lines) {
+    const YamlStream yaml = ReadYaml(line).value_or(YamlStream());
+    const YamlNode root = yaml.FirstDocument();
+    const YamlNode value = root.entries().size() == 1 ? root.entries()[0].value : YamlNode();
+    if (moved(value.text()) == value.text()) {
+      line = moved(line);
+    } else {
+      line = absl::StrCat(line.substr(0, line.find(':')), ": ", YamlText(moved(value.text())));
+    }
+  }
+  return absl::StrJoin(lines, "\n");
 }
 
 // Without the lines of the package's single member, which a keyring replaces.
@@ -92,8 +110,8 @@ absl::StatusOr<Config> ParseSettings(const Installation& machine, const std::str
   if (!has_urls || !machine.config.keyring.empty()) return config;
   return Obstacle("the settings have URLs or an initial-cluster of their own",
                   absl::StrCat("Remove them, or write this machine's ", machine.config_file,
-                               " yourself, with the line `keyring: ", SettingsDirectoryOf(machine),
-                               "/keyring`."));
+                               " yourself, with the line `keyring: ",
+                               YamlText(SettingsDirectoryOf(machine) + "/keyring"), "`."));
 }
 
 // The keyring and the settings come last: with both, the machine counts as set up, and any data as
@@ -161,7 +179,7 @@ absl::StatusOr<std::string> SettingsOfNewCluster(const Installation& machine,
     return absl::InvalidArgumentError("--archive-credentials-file needs an s3:// archive");
   const std::string directory = SettingsDirectoryOf(machine);
   const auto set = [&text](const char* key, const std::string& value) {
-    text = WithConfigKey(text, key, YamlQuoted(value));
+    text = WithConfigKey(text, key, YamlText(value));
   };
   set("keyring", directory + "/keyring");
   text = WithConfigKey(text, "api-enabled", given.role == "store" ? "false" : "");
@@ -276,15 +294,14 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRe
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, OwnSettingLines(machine));
   MachineFiles files{.settings = absl::StrJoin(lines, "\n"), .keyring = offer.keyring};
   if (machine.config.keyring.empty()) {
-    files.settings =
-        absl::StrReplaceAll(offer.settings, {{offer.directory + "/", directory + "/"}});
-    files.settings = WithConfigKey(files.settings, "keyring", YamlQuoted(directory + "/keyring"));
-    files.settings = WithConfigKey(files.settings, "data-dir", YamlQuoted(machine.config.data_dir));
+    files.settings = WithFilesMoved(offer.settings, offer.directory, directory);
+    files.settings = WithConfigKey(files.settings, "keyring", YamlText(directory + "/keyring"));
+    files.settings = WithConfigKey(files.settings, "data-dir", YamlText(machine.config.data_dir));
     const std::string& name = machine.config.name;
     files.settings =
-        WithConfigKey(files.settings, "name", name == Config().name ? "" : YamlQuoted(name));
+        WithConfigKey(files.settings, "name", name == Config().name ? "" : YamlText(name));
     if (!machine.config.wal_dir.empty())
-      files.settings = WithConfigKey(files.settings, "wal-dir", YamlQuoted(machine.config.wal_dir));
+      files.settings = WithConfigKey(files.settings, "wal-dir", YamlText(machine.config.wal_dir));
     const std::set<std::string> offered = absl::StrSplit(files.settings, '\n');
     const auto would_be_lost = [&](const std::string& line) {
       const std::string text(absl::StripLeadingAsciiWhitespace(line));
@@ -299,7 +316,7 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRe
                                  : absl::StrCat(machine.config_file, " has `", *lost,
                                                 "`, which the cluster's settings lack"),
           absl::StrCat("Write that file as this member needs it, with the line `keyring: ",
-                       directory, "/keyring`. It is then left alone."));
+                       YamlText(directory + "/keyring"), "`. It is then left alone."));
     }
   }
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys,

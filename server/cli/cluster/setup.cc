@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/cluster/cluster_search.h"
 #include "server/cli/cluster/machine_files.h"
@@ -89,8 +90,8 @@ absl::Status StartMember(const Context& context, const Installation& machine,
                           [&config] { return RequestEmptyStart(config); }});
   }
   if (is_stopped && machine.supervisor == nullptr) {
-    plan.notes.push_back(
-        absl::StrCat("Start the member: pintle --config-file ", machine.config_file));
+    plan.notes.push_back(absl::StrCat("Start the member: pintle --config-file ",
+                                      base::ShellWord(machine.config_file)));
     if (is_unfinished)
       plan.notes.emplace_back("Then run this command again, which adds the token.");
     return Execute(plan, context.run);

@@ -14,9 +14,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "base/mutex.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
@@ -109,18 +107,6 @@ std::string Aligned(const TableRows& rows) {
     text.erase(text.find_last_not_of(' ') + 1).push_back('\n');
   }
   return text;
-}
-
-std::string ShellWord(std::string_view text) {
-  const auto is_plain = [](char each) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(each)) ||
-           Contains("+,-./:=@_", {&each, 1});
-  };
-  std::string word(text);
-  if (!word.empty() && std::ranges::all_of(word, is_plain)) return word;
-  // A key may hold a terminal's escape sequences, or characters that hide a part of the command.
-  if (activity::PrintableMessage(word) != word) return StrCat("$'", absl::CEscape(word), "'");
-  return StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 // The cursor stays at the start of the line, so that the next message replaces an unfinished bar.

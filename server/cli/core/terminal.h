@@ -23,9 +23,6 @@ backup::Progress TerminalProgress();
 using TableRows = std::vector<std::vector<std::string>>;
 std::string Aligned(const TableRows& rows);
 
-// Quoted for a shell, if it needs that.
-std::string ShellWord(std::string_view text);
-
 // Writes to the terminal that is the standard input, wherever the output goes. False: it cannot.
 bool Prompt(const std::string& text);
 // If the standard input is a terminal, shows there the lines that have gone elsewhere, and asks.

@@ -8,8 +8,8 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/shell_word.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/cli/command/context.h"
@@ -34,10 +34,6 @@ absl::StatusOr<fs::path> DefaultDirectory(const std::string& binary) {
   return cache / "pintle" / absl::StrCat("envtest-", absl::Hex(std::hash<std::string>()(binary)));
 }
 
-std::string ShellQuoted(const std::string& text) {
-  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
-}
-
 absl::Status WriteScript(const fs::path& path, const std::string& binary,
                          void (*print_help)(std::ostream&)) {
   std::error_code error;
@@ -48,9 +44,12 @@ absl::Status WriteScript(const fs::path& path, const std::string& binary,
   // envtest runs each program with --help first; the shell responds faster than the binary loads.
   std::ostringstream help;
   print_help(help);
-  const std::string script = absl::StrCat(
-      kScriptHeader, "if [ \"$*\" != --help ]; then\n  exec ", ShellQuoted(binary), " envtest ",
-      path.filename().string(), " \"$@\"\nfi\nprintf %s ", ShellQuoted(help.str()), "\n");
+  std::string script =
+      absl::StrCat(kScriptHeader, "if [ \"$*\" != --help ]; then\n  exec ", base::ShellWord(binary),
+                   " envtest ", path.filename().string(), " \"$@\"\nfi\nprintf '%s\\n'");
+  std::istringstream lines(help.str());
+  for (std::string line; std::getline(lines, line);) script += " \\\n  " + base::ShellWord(line);
+  script += "\n";
   if (base::ReadOrEmpty(path) != script) Report()["changed"] = true;
   return ReplaceFile(path, script, 0755);
 }

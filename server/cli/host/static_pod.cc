@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/model/codec/yaml_writer.h"
 #include "object/model/document/path.h"
@@ -79,7 +80,7 @@ class Pod final : public Supervisor {
     return takeover::MoveIfPresent(*files_, StoppedManifest(), manifest_);
   }
   std::string StartCommand() const override {
-    return absl::StrCat("mv ", StoppedManifest(), " ", manifest_);
+    return absl::StrCat("mv ", base::ShellWord(StoppedManifest()), " ", base::ShellWord(manifest_));
   }
   absl::Status CheckRuns() const override { return absl::OkStatus(); }  // only the kubelet knows
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/cli/core/plan.h"
@@ -86,7 +87,9 @@ class Systemd final : public Supervisor {
     return Systemctl({"start", "--no-block", unit_}).status();
   }
 
-  std::string StartCommand() const override { return "systemctl start " + ShortName(); }
+  std::string StartCommand() const override {
+    return "systemctl start " + base::ShellWord(ShortName());
+  }
 
   absl::Status CheckRuns() const override {
     const std::string state = UnitProperty(unit_, "SubState");
@@ -94,7 +97,7 @@ class Systemd final : public Supervisor {
                         (state == "dead" && UnitProperty(unit_, "Job").empty());
     if (!exited) return absl::OkStatus();
     return Obstacle("the member has exited",
-                    absl::StrCat("`journalctl -u ", ShortName(), "` shows why."));
+                    absl::StrCat("`journalctl -u ", base::ShellWord(ShortName()), "` shows why."));
   }
 
   std::string DescribeCopy() const override {

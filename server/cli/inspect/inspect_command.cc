@@ -2,6 +2,7 @@
 #include <sstream>
 
 #include "absl/strings/str_split.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/inspect/inspect.h"
@@ -27,7 +28,8 @@ absl::Status RunInspector(CLI::App& app, Context& context, decltype(inspect::Ins
   const storage::Layout layout = storage::Locate(*files, {path, ""});
   if (layout.kind == storage::DataKind::kEtcd) {
     return Obstacle(path + " holds etcd's data",
-                    "Run `pintle inspect snapshot " + path + storage::kEtcdDatabasePath + "`.");
+                    "Run `pintle inspect snapshot " +
+                        base::ShellWord(path + storage::kEtcdDatabasePath) + "`.");
   }
   std::ostringstream text;
   const absl::StatusOr<bool> intact =

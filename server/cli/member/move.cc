@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/settings_files.h"
@@ -47,9 +48,10 @@ absl::StatusOr<Plan> PlanMove(const Installation& installation, const Connector&
   } else {
     plan.steps.insert(plan.steps.end(), {StopStep(installation), StartStep(installation)});
   }
-  plan.notes.push_back(absl::StrCat(
-      "Then run `etcdctl member update ", absl::Hex(identity->member_id), " --peer-urls=", url,
-      "`. If the cluster has no quorum, `pintle status` says what to do first."));
+  plan.notes.push_back(
+      absl::StrCat("Then run `etcdctl member update ", absl::Hex(identity->member_id),
+                   " --peer-urls=", base::ShellWord(url),
+                   "`. If the cluster has no quorum, `pintle status` says what to do first."));
   return plan;
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/archive_lead.h"
@@ -126,7 +127,7 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
     if (report.member.id == self && report.has_moved()) {
       plan.warnings.push_back(
           absl::StrCat("this member has moved. After the recovery, run `etcdctl member update ",
-                       absl::Hex(self), " --peer-urls=", report.url, "`."));
+                       absl::Hex(self), " --peer-urls=", base::ShellWord(report.url), "`."));
       plan.warnings.emplace_back(
           "if this is a copy of a cluster that still exists, keep their networks apart: when they "
           "meet, that cluster stops unless it has kept serving.");

@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "proto/etcd/rpc.pb.h"
@@ -36,7 +37,7 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
     return absl::InvalidArgumentError(
         "add --since, as in --since 1h, or name an object, --etcd-key or --prefix");
   const auto flag = [](const std::string& name, const std::string& value) {
-    return value.empty() ? "" : " " + name + " " + ShellWord(value);
+    return value.empty() ? "" : " " + name + " " + base::ShellWord(value);
   };
   options.source_flags = flag("--from", past.source.from) + flag("--series", past.source.series) +
                          flag("--etcd-prefix", selection.keys.is_default() ? "" : past.etcd_prefix);

@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
+#include "base/shell_word.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
 #include "server/cli/core/terminal.h"
@@ -37,7 +38,7 @@ std::string UndoCommandOf(const ChangeGroup& group) {
   if (!author.session.empty())
     return StrCat("pintle undo ", CommandIdOf(author), group.options.source_flags);
   return StrCat("pintle undo --since ", group.first.revision, " --until ", group.last_revision,
-                author.name().empty() ? "" : " --by " + ShellWord(author.name()),
+                author.name().empty() ? "" : " --by " + base::ShellWord(author.name()),
                 group.options.filter_flags, group.has_edits ? " --overwrite" : "",
                 group.options.source_flags);
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
 #include "net/io/guarded_executor.h"
@@ -69,11 +70,11 @@ absl::StatusOr<std::string> WriteClientFiles(const Scratch& scratch,
       net::WritePrivately(scratch.PathOf("kubeconfig"),
                           keyring::KubeconfigText({{"past", url(api_port)}}, "past", "past",
                                                   credentials.authority, credentials.client)));
+  const auto path = [&](const char* name) { return base::ShellWord(scratch.PathOf(name)); };
   const std::string variables = absl::StrFormat(
-      "export KUBECONFIG='%s'\nexport ETCDCTL_ENDPOINTS='%s'\nexport ETCDCTL_CACERT='%s'\n"
-      "export ETCDCTL_CERT='%s'\nexport ETCDCTL_KEY='%s'\nunset ETCDCTL_USER ETCDCTL_PASSWORD\n",
-      scratch.PathOf("kubeconfig"), url(etcd_port), scratch.PathOf("ca.crt"),
-      scratch.PathOf("past.crt"), scratch.PathOf("past.key"));
+      "export KUBECONFIG=%s\nexport ETCDCTL_ENDPOINTS=%s\nexport ETCDCTL_CACERT=%s\n"
+      "export ETCDCTL_CERT=%s\nexport ETCDCTL_KEY=%s\nunset ETCDCTL_USER ETCDCTL_PASSWORD\n",
+      path("kubeconfig"), url(etcd_port), path("ca.crt"), path("past.crt"), path("past.key"));
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(scratch.PathOf("env"), variables));
   return scratch.PathOf("env");
 }
@@ -127,7 +128,7 @@ absl::Status ServeStore(const kv::Store& store, const kv::Store& objects,
   Say(absl::StrCat(
       "Serving ", DescribeState(store.view()->revision(), state.time),
       ", read-only, until Ctrl-C.\nFor kubectl and etcdctl, run in another shell:\n  . ",
-      variables));
+      base::ShellWord(variables)));
   while (!Interrupted()) absl::SleepFor(absl::Milliseconds(100));
   return absl::OkStatus();
 }

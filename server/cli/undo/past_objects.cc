@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
@@ -139,7 +140,7 @@ class PastObjectsBuilder {
     }
     const std::string remedy =
         StrCat(advice, advice.empty() ? "" : " ", "To do without it, add --exclude ",
-               ShellWord(StrCat(Lower(key.Type()), "/", key.name)));
+               base::ShellWord(StrCat(Lower(key.Type()), "/", key.name)));
     plan_.unreadable = Obstacle(
         StrCat(unreadable_, unreadable_ == 1 ? " object" : " objects", " cannot return: ", problem),
         remedy);

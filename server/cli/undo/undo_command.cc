@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
@@ -61,7 +62,7 @@ std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::
     for (const std::string& value : option->results()) {
       const std::string& variable = option->get_envname();
       if (!variable.empty() && VariableOrEmpty(variable.c_str()) == value) continue;
-      std::string text = ShellWord(ValueToRepeat(name, value, now));
+      std::string text = base::ShellWord(ValueToRepeat(name, value, now));
       if (option->get_expected_min() == 0) {
         text = value == "true" ? name : absl::StrCat(name, "=", text);
       } else if (option->nonpositional()) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "object/text.h"
 
 namespace pintle::server::cli {
@@ -18,7 +19,8 @@ std::string AdvisedCommand(std::string command, const UndoRequest& request,
   }
   if (!words.empty()) StrAppend(&command, " ", words);
   if (!request.member_flags.empty()) command += " --";
-  for (const std::string& flag : request.member_flags) StrAppend(&command, " ", ShellWord(flag));
+  for (const std::string& flag : request.member_flags)
+    StrAppend(&command, " ", base::ShellWord(flag));
   return command;
 }
 
@@ -30,10 +32,10 @@ std::string UndoRequest::Again(const std::vector<std::string_view>& without,
 }
 
 std::string UndoRequest::Restore(std::string_view key, int64_t revision) const {
-  std::string words = "--etcd-key " + ShellWord(key);
+  std::string words = "--etcd-key " + base::ShellWord(key);
   if (const std::optional<ObjectKey> object = selection.keys.Parse(key)) {
-    words = StrCat(ShellWord(StrCat(Lower(object->Type()), "/", object->name)),
-                   object->name_space.empty() ? "" : " -n " + ShellWord(object->name_space));
+    words = StrCat(base::ShellWord(StrCat(Lower(object->Type()), "/", object->name)),
+                   object->name_space.empty() ? "" : " -n " + base::ShellWord(object->name_space));
   }
   return AdvisedCommand(StrCat("pintle undo ", words, " --at ", revision, " --overwrite"), *this,
                         {"object", "--namespace", "--etcd-key", "--prefix", "--kind", "--by",

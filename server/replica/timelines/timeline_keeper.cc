@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/log.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/peers/peer_greeting.h"
@@ -308,7 +309,7 @@ std::optional<HelloRefused> TimelineKeeper::ReviewWithoutTimeline(const Standing
                                            deps_.options.name,
                                            " was not. Restore all members from the same file, or "
                                            "stop that member and run `pintle member replace ",
-                                           peer.name, "` there")};
+                                           base::ShellWord(peer.name), "` there")};
 }
 
 // So that a run outlasts a rolling restart.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/set_aside.h"
@@ -136,10 +137,10 @@ absl::Status LogPlace::CheckMoved(const WalIdentity& identity,
         absl::StrCat(std::string(noted.status().message()), ", and ", folder_,
                      " does not contain it: use the --wal-dir that the member was started with"));
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("the WAL of this data directory is in ", *noted, ": ",
-                   *noted == home_ ? "omit --wal-dir" : absl::StrCat("use --wal-dir=", *noted),
-                   ", or move its contents to ", folder_, " first"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the WAL of this data directory is in ", *noted, ": ",
+      *noted == home_ ? "omit --wal-dir" : absl::StrCat("use --wal-dir=", base::ShellWord(*noted)),
+      ", or move its contents to ", folder_, " first"));
 }
 
 // The folder is this data-dir's, and the note says so.

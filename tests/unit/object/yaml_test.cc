@@ -7,9 +7,23 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "object/yaml_text.h"
 
 namespace pintle {
 namespace {
+
+TEST(YamlText, IsReadBackAsTheSameString) {
+  for (const std::string text :
+       {"",     "1",    "010",  "1e3",  "no",           "Null",       "~",
+        "José", "it's", "a: b", "a #b", "[::1]:6443",   "*",          "- a",
+        " a ",  "a\nb", "\"\\", "\x7F", "\xE2\x80\xA8", "2027-01-01", "<<"}) {
+    const YamlStream stream = ReadYaml("name: " + YamlText(text) + "\n").value();
+    const YamlNode name = stream.FirstDocument()["name"];
+    EXPECT_EQ(name.kind, YamlNode::Kind::kString) << text;
+    EXPECT_EQ(name.text(), text);
+  }
+  EXPECT_EQ(YamlText("https://10.0.0.1:6443"), "https://10.0.0.1:6443");
+}
 
 TEST(YamlReader, NodesKeepTheirLineAndText) {
   const YamlStream stream = ReadYaml("# a\nname: 010\nlist:\n- 'yes'\n- yes\n- ~\n").value();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/shell_word.h"
 #include "object/text.h"
 #include "server/cli/undo/undo_request.h"
 
@@ -10,7 +11,7 @@ namespace pintle::server::cli {
 std::string AdvisedKubectl(const LiveApi& api, std::vector<std::string> arguments) {
   if (!api.kubeconfig().empty()) arguments.push_back("--kubeconfig=" + api.kubeconfig());
   std::string line = "\n  kubectl";
-  for (const std::string& word : arguments) StrAppend(&line, " ", ShellWord(word));
+  for (const std::string& word : arguments) StrAppend(&line, " ", base::ShellWord(word));
   return line;
 }
 

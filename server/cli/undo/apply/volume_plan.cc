@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
@@ -95,8 +96,8 @@ class VolumePlanner {
       plan_.warnings.push_back(
           StrCat("cannot tell whether the volume of ", plan_.Label(claim.outline()),
                  " still exists. If the claim stays Pending, an administrator has to run:",
-                 "\n  kubectl patch persistentvolume ", ShellWord(name), " --type=json -p ",
-                 ShellWord(nlohmann::json::array({release}).dump())));
+                 "\n  kubectl patch persistentvolume ", base::ShellWord(name), " --type=json -p ",
+                 base::ShellWord(nlohmann::json::array({release}).dump())));
       if (!claim.live.is_null())
         plan_.endangered_volumes[name] = {plan_.Label(claim.outline()), ""};
       return;

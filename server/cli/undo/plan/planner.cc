@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
@@ -419,9 +420,9 @@ absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, con
   if (choices.empty()) {
     if (!request.selection.targets.empty() && request.target().is_namespace() &&
         request.target().is_single()) {
-      warnings.push_back(
-          "For the changes inside it, run: " +
-          request.Again({"object", "--namespace"}, "-n " + ShellWord(request.target().name())));
+      warnings.push_back("For the changes inside it, run: " +
+                         request.Again({"object", "--namespace"},
+                                       "-n " + base::ShellWord(request.target().name())));
     }
     warnings.push_back("To see what has changed, run: " + request.History());
     return base::WithAdvice(absl::NotFoundError("found no deletion or edit that matches"),

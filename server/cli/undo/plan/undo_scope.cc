@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
@@ -83,7 +84,7 @@ class UndoScopeReader {
     return Obstacle(
         request_.target().text() + " includes Kubernetes objects, whose old UIDs must not return",
         StrCat("Use a longer prefix, or name the objects as TYPE/NAME",
-               is_other ? " with --etcd-prefix " + ShellWord(prefix) : "", "."));
+               is_other ? " with --etcd-prefix " + base::ShellWord(prefix) : "", "."));
   }
 
   // Under the target's prefix, or in the namespace that it is.
