@@ -25,6 +25,10 @@ set(short
   api_access conversion custom_resources deployment encryption kubectl kubectl_files manual_examples server_side_apply
   taken_for_granted webhooks
   envtest undo_deletion)
+# The slowest, which would take .ci/run past its budget.
+set(slow
+  archive_series chart_pods cluster_setup disk_space etcdctl_commands faults_snapshots faults_storage isolation live_migration
+  replacing_data)
 
 set(needs pintle pintle-bench e2e_writer)
 set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter e2e_wrong_clock
@@ -34,6 +38,8 @@ foreach(file ${files})
   string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
   if(name IN_LIST short)
     set(options LABELS short NEEDS ${needs})
+  elseif(name IN_LIST slow)
+    set(options LABELS slow NEEDS ${needs} ${more_needs})
   elseif(name MATCHES "^search_")
     set(options LABELS cost NEEDS ${needs} e2e_step_counter)
   elseif(name MATCHES "^(archive_trouble|undo_apply|undo_plans|undo_scale|undo_selection)$")
