@@ -31,13 +31,13 @@ Role::Role(std::string role_name, std::vector<Permission> role_permissions)
       writable(IntervalsOf(permissions, kWrite)) {}
 
 const User* AuthState::FindUser(std::string_view name) const {
-  const auto it = users_.find(name);
-  return it == users_.end() ? nullptr : it->second.get();
+  const auto* found = users_.Find(name);
+  return found == nullptr ? nullptr : found->get();
 }
 
 const Role* AuthState::FindRole(std::string_view name) const {
-  const auto it = roles_.find(name);
-  return it == roles_.end() ? nullptr : it->second.get();
+  const auto* found = roles_.Find(name);
+  return found == nullptr ? nullptr : found->get();
 }
 
 bool AuthState::HasRole(std::string_view user, std::string_view role) const {

@@ -1,13 +1,11 @@
 // AuthState: users, roles and whether they count, as of one applied entry; and what follows from
 // them. Immutable as soon as somebody else can see it (AuthTable copies before it changes one that
-// was handed out). Any thread.
+// was handed out; the copy shares its users and roles). Any thread.
 //
 // The decisions are etcd's (server/auth/store.go). With authentication off everything is allowed.
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +13,7 @@
 #include "absl/status/status.h"
 #include "kv/auth_types.h"
 #include "kv/key_intervals.h"
+#include "kv/shared_map.h"
 
 namespace pintle::kv::auth {
 
@@ -30,8 +29,8 @@ struct Role {
 
 class AuthState {
  public:
-  using Users = std::map<std::string, std::shared_ptr<const User>, std::less<>>;
-  using Roles = std::map<std::string, std::shared_ptr<const Role>, std::less<>>;
+  using Users = SharedMap<std::shared_ptr<const User>>;
+  using Roles = SharedMap<std::shared_ptr<const Role>>;
 
   bool enabled() const { return enabled_; }
   // Grows with every change of users, roles and permissions; 1 before the first.

@@ -72,8 +72,9 @@ absl::Status AuthTable::Do(const UserDelete& request, BackendBatch& batch) {
   const User* user = state_->FindUser(request.name);
   if (user == nullptr) return ErrUserNotFound();
   bytes_ -= BytesOf(*user);
+  for (const std::string& role : user->roles) grants_.erase({role, user->name});
   AuthState& own = Own();
-  own.users_.erase(request.name);
+  own.users_.Erase(request.name);
   ++own.revision_;
   batch.Delete(UserKey(request.name));
   return absl::OkStatus();
@@ -97,7 +98,9 @@ absl::Status AuthTable::Do(const UserGrantRole& request, BackendBatch& batch) {
   if (state_->HasRole(request.user, request.role)) return absl::OkStatus();
   User user = *found;
   user.roles.insert(std::ranges::upper_bound(user.roles, request.role), request.role);
-  return PutUser(std::move(user), batch);
+  PINTLE_RETURN_IF_ERROR(PutUser(std::move(user), batch));
+  grants_.emplace(request.role, request.user);
+  return absl::OkStatus();
 }
 
 absl::Status AuthTable::Do(const UserRevokeRole& request, BackendBatch& batch) {
@@ -109,7 +112,8 @@ absl::Status AuthTable::Do(const UserRevokeRole& request, BackendBatch& batch) {
   if (!state_->HasRole(request.user, request.role)) return ErrRoleNotGranted();
   User user = *found;
   user.roles = Without(user.roles, request.role);
-  return PutUser(std::move(user), batch);
+  grants_.erase({request.role, request.user});
+  return PutUser(std::move(user), batch);  // smaller: there is room
 }
 
 absl::Status AuthTable::Do(const RoleAdd& request, BackendBatch& batch) {
@@ -124,12 +128,12 @@ absl::Status AuthTable::Do(const RoleDelete& request, BackendBatch& batch) {
   if (role == nullptr) return ErrRoleNotFound();
   bytes_ -= BytesOf(*role);
   AuthState& own = Own();
-  own.roles_.erase(request.name);
+  own.roles_.Erase(request.name);
   batch.Delete(RoleKey(request.name));
   const uint64_t revision = own.revision_ + 1;  // one step, whoever had the role
-  for (auto& [name, user] : own.users_) {
-    if (!own.HasRole(name, request.name)) continue;
-    User changed = *user;
+  for (auto grant = grants_.lower_bound({request.name, ""});
+       grant != grants_.end() && grant->first == request.name; grant = grants_.erase(grant)) {
+    User changed = *own.FindUser(grant->second);
     changed.roles = Without(changed.roles, request.name);
     PINTLE_RETURN_IF_ERROR(PutUser(std::move(changed), batch));  // smaller: there is room
   }
@@ -186,7 +190,7 @@ absl::Status AuthTable::PutUser(User user, BackendBatch& batch) {
   PINTLE_RETURN_IF_ERROR(Reserve(key.size() + value.size(), old == nullptr ? 0 : BytesOf(*old)));
   AuthState& own = Own();
   std::string name = user.name;
-  own.users_.insert_or_assign(std::move(name), std::make_shared<const User>(std::move(user)));
+  own.users_.Put(std::move(name), std::make_shared<const User>(std::move(user)));
   ++own.revision_;
   batch.Put(std::move(key), std::move(value));
   return absl::OkStatus();
@@ -200,7 +204,7 @@ absl::Status AuthTable::PutRole(std::string name, std::vector<Permission> permis
   PINTLE_RETURN_IF_ERROR(Reserve(key.size() + value.size(), old == nullptr ? 0 : BytesOf(*old)));
   AuthState& own = Own();
   auto role = std::make_shared<const Role>(name, std::move(permissions));
-  own.roles_.insert_or_assign(std::move(name), std::move(role));
+  own.roles_.Put(std::move(name), std::move(role));
   ++own.revision_;
   batch.Put(std::move(key), std::move(value));
   return absl::OkStatus();
@@ -220,7 +224,8 @@ bool AuthTable::LoadUser(std::string_view key, std::string_view value) {
   if (!user.has_value() || UserKey(user->name) != key) return false;
   bytes_ += key.size() + value.size();
   std::string name = user->name;
-  state_->users_.emplace(std::move(name), std::make_shared<const User>(*std::move(user)));
+  for (const std::string& role : user->roles) grants_.emplace(role, name);
+  state_->users_.Put(std::move(name), std::make_shared<const User>(*std::move(user)));
   return true;
 }
 
@@ -229,7 +234,7 @@ bool AuthTable::LoadRole(std::string_view key, std::string_view value) {
   if (!role.has_value() || RoleKey(role->name) != key) return false;
   bytes_ += key.size() + value.size();
   auto loaded = std::make_shared<const Role>(role->name, std::move(role->permissions));
-  state_->roles_.emplace(std::move(role->name), std::move(loaded));
+  state_->roles_.Put(std::move(role->name), std::move(loaded));
   return true;
 }
 

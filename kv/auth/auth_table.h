@@ -10,8 +10,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "kv/auth/auth_record.h"
@@ -63,6 +65,8 @@ class AuthTable {
   std::shared_ptr<AuthState> state_ = std::make_shared<AuthState>();
   mutable bool handed_out_ = false;
   size_t bytes_ = 0;  // of all records
+  // Each role with each user who has it, so that deleting a role visits no other user.
+  std::set<std::pair<std::string, std::string>> grants_;
 };
 
 }  // namespace pintle::kv::auth

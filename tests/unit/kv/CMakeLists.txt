@@ -19,6 +19,7 @@ pintle_test(kv_test
     record/schema_test.cc
     record/snapshot_test.cc
     request_parser_test.cc
+    shared_map_test.cc
     store_model_test.cc
     validate_test.cc
   THREADED concurrency_test.cc mvcc/read_plan_test.cc record/value_cache_test.cc

@@ -109,6 +109,27 @@ TEST_F(AuthTest, ARoleThatGoesLeavesItsUsers) {
   EXPECT_EQ(Auth(auth::RoleDelete{"r"}), "etcdserver: role name not found");
 }
 
+TEST_F(AuthTest, ADeletedRoleLeavesExactlyTheUsersWhoStillHaveIt) {
+  for (const char* role : {"q", "r", "s"}) Auth(auth::RoleAdd{role});
+  const auto add_user = [this](const std::string& name) {
+    Auth(auth::UserAdd{name, "h"});
+    for (const char* role : {"q", "r", "s"}) Auth(auth::UserGrantRole{name, role});
+  };
+  add_user("loaded");
+  Reopen();
+  for (const char* name : {"deleted", "new", "revoked"}) add_user(name);
+  Auth(auth::UserDelete{"deleted"});
+  Auth(auth::UserRevokeRole{"revoked", "r"});
+  const auto before = store_->view();
+  Auth(auth::RoleDelete{"r"});
+  const auto after = store_->view();
+  EXPECT_EQ(after->auth().users().size(), 3u);
+  for (const auto& [name, user] : after->auth().users())
+    EXPECT_THAT(user->roles, ElementsAre("q", "s")) << name;
+  EXPECT_EQ(after->auth().FindUser("revoked"), before->auth().FindUser("revoked"));
+  EXPECT_TRUE(before->auth().HasRole("new", "r")) << "an older view stays as it was";
+}
+
 TEST_F(AuthTest, UsersWithoutPasswordHaveNone) {
   Auth(auth::UserAdd{.name = "u", .password_hash = "h", .no_password = true});
   EXPECT_EQ(store_->view()->auth().FindUser("u")->password_hash, "");
