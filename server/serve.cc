@@ -17,6 +17,7 @@
 #include "base/advice.h"
 #include "server/etcd/version.h"
 #include "server/server.h"
+#include "server/startup/known_data.h"
 #include "server/startup/notify.h"
 #include "server/startup/start_progress.h"
 
@@ -115,6 +116,10 @@ int Serve(Config config, const ServeHooks& hooks) {
   }
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
+  if (const absl::Status status = CheckNoDataIsMissed(config, Surroundings::OfThisProcess());
+      !status.ok()) {
+    return LogFailure("failed to start", status);
+  }
   sigset_t signals = BlockEndSignals();
   std::optional<FileProgress> progress(std::in_place);  // its thread inherits the blocked signals
   const absl::Status prepared = hooks.before_start ? hooks.before_start(config) : absl::OkStatus();

@@ -27,9 +27,10 @@ from libraries import copyright_file, libcurl, libraries, owner, run  # noqa: E4
 NAME = "localhost/pintle/etcd"  # kubeadm wants the last part to be "etcd"
 GO_ARCHITECTURES = {"ppc64el": "ppc64le"}  # where Debian's name differs
 TEXTS = {"etc/passwd": "root:x:0:0:root:/root:/sbin/nologin\n", "etc/group": "root:x:0:\n",
-         "etc/nsswitch.conf": "hosts: files dns\n"}
+         "etc/nsswitch.conf": "hosts: files dns\n",
+         "etc/pintle-image": "With this file, a member without --data-dir does not start outside the mounted volumes.\n"}
 FOLDERS = {"tmp": 0o1777, "var/tmp": 0o1777, "var/lib/etcd": 0o755}  # any user may start in the working directory
-# kubeadm and RKE2 run `etcd` from the PATH, and Talos runs /usr/local/bin/etcd.
+# kubeadm runs `etcd` from the PATH, and etcd's own image has it as /usr/local/bin/etcd.
 LINKS = {"bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "usr/bin/etcd": "pintle",
          "usr/local/bin/etcd": "../../bin/pintle"}
 CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"

@@ -10,6 +10,7 @@ pintle_sources(pintle_server
     founding.cc
     memory_limits.cc
     keyring_check.cc
+    known_data.cc
     listeners.cc
     membership.cc
     notify.cc
