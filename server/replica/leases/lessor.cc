@@ -147,8 +147,14 @@ void Lessor::LostLeadership() {
 Lessor::Renewal Lessor::KeepAlive(kv::LeaseId id, absl::Time now) {
   const std::lock_guard lock(mutex_);
   const auto it = clocks_.find(id);
-  if (it == clocks_.end() || it->second.expires <= Micros(now)) return {};
+  if (it == clocks_.end()) return {};
   Clock& clock = it->second;
+  // Until an expired lease is revoked, its keys exist, and the next leader would renew it. It goes
+  // first, since the other leases of its keep-alive stream wait with it.
+  if (clock.expires <= Micros(now)) {
+    if (!named_.contains(id) && clock.look_at != 0) LookAt(id, clock, 0);
+    return {.unsure = true};
+  }
   if (named_.contains(id)) return {.unsure = true};
   clock.expires = Micros(now) + clock.ttl_seconds * kSecond;
   return {.ttl_seconds = clock.ttl_seconds,

@@ -60,8 +60,8 @@ class Lessor {
 
   // Whole TTL again. Leader only.
   struct Renewal {
-    int64_t ttl_seconds = 0;  // 0: unknown, or expired
-    bool unsure = false;      // its revocation is under way, and may be refused: ask again
+    int64_t ttl_seconds = 0;  // 0: unknown, or revoked
+    bool unsure = false;      // its revocation is due or under way, and may fail: ask again
     // Not to be promised before a checkpoint of 0 is applied, then Undone(id, checkpoint).
     bool replicate = false;
     uint32_t checkpoint = 0;

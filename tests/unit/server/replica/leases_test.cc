@@ -167,9 +167,10 @@ TEST_F(LeasesTest, AnExpiredLeaseIsToldUntilItIsRevoked) {
   LeaseTime time = TimeToLive();
   EXPECT_EQ(time.granted_ttl_seconds, 1200);
   EXPECT_LE(time.ttl_seconds, 0);
-  EXPECT_EQ(KeepAlive(), 0);
+  EXPECT_EQ(KeepAlive(), std::nullopt) << "the next leader could still renew it";
   cluster_.FreeDisks();
   cluster_.Run(5);
+  EXPECT_EQ(renewed_, 0);
   time = TimeToLive();
   EXPECT_EQ(time.granted_ttl_seconds, 0);
   EXPECT_EQ(time.ttl_seconds, -1);

@@ -112,6 +112,17 @@ TEST_F(LessorTest, AnExpiredLeaseIsToldUntilItIsRevokedAndNotRenewed) {
   }
 }
 
+TEST_F(LessorTest, AnExpiredLeaseWhoseRenewalWaitsIsRevokedFirstAndOnce) {
+  lessor_.BecameLeader(At(0));
+  for (const int64_t id : {1, 2, 3}) lessor_.Granted(Lease(id), 5, At(0));
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(lessor_.KeepAlive(Lease(3), At(6)).unsure);
+  EXPECT_THAT(Expired(At(6), 1), ElementsAre(Lease(3)));
+  EXPECT_TRUE(lessor_.KeepAlive(Lease(3), At(6)).unsure);
+  EXPECT_THAT(Expired(At(6)), ElementsAre(Lease(1), Lease(2)));
+  lessor_.Revoked(Lease(3));
+  EXPECT_FALSE(lessor_.KeepAlive(Lease(3), At(6)).unsure);
+}
+
 TEST_F(LessorTest, ARenewedLeaseLivesOn) {
   lessor_.BecameLeader(At(0));
   lessor_.Granted(Lease(1), 5, At(0));
