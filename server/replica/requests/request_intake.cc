@@ -2,11 +2,29 @@
 
 #include <utility>
 
+#include "base/byte_codec.h"
 #include "base/check.h"
 #include "server/replica/author.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
+namespace {
+
+// etcd limits its InternalRaftRequest: the request in the field that its kind names, and a header
+// with the user and an ID that begins with the low 16 bits of the member's.
+size_t BytesInEtcdsLog(uint64_t member_id, const kv::auth::Caller& caller, RequestKind kind,
+                       size_t request_bytes) {
+  constexpr uint64_t kHeaderField = 100;
+  const auto field = [](uint64_t number, size_t bytes) {
+    return base::VarintSize(number << 3) + base::VarintSize(bytes) + bytes;
+  };
+  size_t header = 1 + base::VarintSize(member_id << 48 | uint64_t{1} << 47);
+  if (caller.origin == kv::auth::Caller::Origin::kUser)
+    header += field(2, caller.user.size()) + 1 + base::VarintSize(caller.auth_revision);
+  return field(kHeaderField, header) + field(static_cast<uint64_t>(kind), request_bytes);
+}
+
+}  // namespace
 
 void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                             ProposeDone done, std::optional<bool> is_terminating) {
@@ -17,7 +35,9 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
   TakeAuthorNote(sent);
   if (const absl::Status full = CheckRoom(caller, kind, sent, is_terminating, &done); !full.ok())
     return done(full);
-  if (sent.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
+  if (BytesInEtcdsLog(deps_.options.member_id, caller, kind, sent.size()) >
+      deps_.options.max_request_bytes)
+    return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
   if (!deps_.cost_check.Admit(caller, kind, sent, done)) return;
