@@ -71,7 +71,8 @@ struct ServerOptions {
   // For TLS handshakes, so that open connections do not wait for them. Their workers stop before
   // the I/O threads are destroyed. None: the I/O threads do them.
   std::vector<std::shared_ptr<HandshakeQueue>> handshake_queues;
-  Keepalive keepalive;
+  Keepalive keepalive;      // on connections without TLS
+  Keepalive tls_keepalive;  // on those with TLS
   // The fraction of HTTP/2 requests after which the client is told to use a new connection
   // (GOAWAY), so that a load balancer can choose again. Its open streams continue.
   double goaway_chance = 0;

@@ -73,11 +73,12 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
   if (http2) {
     return std::make_unique<Http2Session>(
         host_, *this, backlog_,
-        Http2Session::Options{.max_header_bytes = options.max_header_bytes,
-                              .max_concurrent_streams = options.max_concurrent_streams,
-                              .keepalive = options.keepalive,
-                              .upload_queue = options.upload_queue,
-                              .on_refused = on_refused});
+        Http2Session::Options{
+            .max_header_bytes = options.max_header_bytes,
+            .max_concurrent_streams = options.max_concurrent_streams,
+            .keepalive = host_.peer()->secure ? options.tls_keepalive : options.keepalive,
+            .upload_queue = options.upload_queue,
+            .on_refused = on_refused});
   }
   return std::make_unique<Http1Session>(
       host_, context_.http, backlog_,

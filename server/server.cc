@@ -349,7 +349,6 @@ admin::MetricsSources Server::Impl::Sources(const Config& config) {
       .counters = node->member().counters(),
       .face = etcd_face->counters(),
       .methods = router,
-      .client_traffic = [this] { return clients->counters(); },
       .log = [this] { return LogFactsOf(node->member()); },
       .peers = [this] { return node->member().peer_stats(); },
       .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
@@ -492,7 +491,6 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   };
   net::ServerOptions for_clients = options;
   for_clients.upload_queue = std::make_shared<net::UploadQueue>(memory.etcd_uploads);
-  for_clients.keepalive = KeepaliveOf(config);
   if (config.grpc_gateway) {
     for_clients.max_http_body_bytes = etcd::Gateway::MostBodyBytes(options.max_grpc_message_bytes);
     for_clients.answer_large_body =
@@ -509,8 +507,11 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   net::HttpHandler* http = client_pages.get();
   if (config.client_tls.ask_for_certificate) http = client_access.get();  // the web UI has no login
   net::HttpHandler& beside_grpc = separate ? no_http : *http;
-  clients = std::make_unique<net::Server>(*io, for_clients, &router, beside_grpc);
   client_http = std::make_unique<net::Server>(*io, for_clients, nullptr, *http);
+  // In etcd, a TLS port that also serves HTTP belongs to Go's HTTP server, which has no such rules.
+  for_clients.keepalive = KeepaliveOf(config);
+  if (separate) for_clients.tls_keepalive = for_clients.keepalive;
+  clients = std::make_unique<net::Server>(*io, for_clients, &router, beside_grpc);
   metrics = std::make_unique<net::Server>(*io, options, nullptr, *clean_metrics_paths);
   PINTLE_RETURN_IF_ERROR(ListenOn(*clients, config.listen_client_urls, tls.clients));
   PINTLE_RETURN_IF_ERROR(ListenOn(*client_http, config.listen_client_http_urls, tls.clients));

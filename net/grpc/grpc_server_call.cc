@@ -139,7 +139,8 @@ bool GrpcServerCall::SendFramed(std::string messages, size_t count) {
   assert(executor_.OnThread());
   if (ended_ || stream_ == nullptr) return false;
   if (!stream_->head_sent()) SendHead();
-  stats_.Sent(messages.size(), count);
+  // A message in several parts has its prefix deducted from the last one.
+  stats_.Sent(messages.size() - std::min(messages.size(), count * kGrpcPrefixBytes), count);
   stream_->Write(std::move(messages));
   return true;
 }

@@ -11,6 +11,8 @@ GrpcMethodStats::Numbers GrpcMethodStats::Read() const {
   if (numbers.started == 0) return numbers;  // most methods, and they are read every second
   numbers.received = counts_.Sum(kReceived);
   numbers.sent = counts_.Sum(kSent);
+  numbers.received_bytes = counts_.Sum(kReceivedBytes);
+  numbers.sent_bytes = counts_.Sum(kSentBytes);
   numbers.seconds_ok = static_cast<double>(counts_.Sum(kNanosecondsOk)) / 1e9;
   numbers.seconds_failed = static_cast<double>(counts_.Sum(kNanosecondsFailed)) / 1e9;
   for (size_t i = 0; i < kGrpcCodes; ++i) numbers.handled[i] = counts_.Sum(kHandled + i);

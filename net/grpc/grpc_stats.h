@@ -33,6 +33,8 @@ class GrpcMethodStats {
     uint64_t started = 0;
     uint64_t received = 0;  // messages
     uint64_t sent = 0;
+    uint64_t received_bytes = 0;  // of the messages, without their prefixes
+    uint64_t sent_bytes = 0;
     std::array<uint64_t, kGrpcCodes> handled{};  // by code
     // Of those that ended with OK, and of the others: the last above all edges.
     std::array<uint64_t, kEdges.size() + 1> took_ok{};
@@ -46,7 +48,16 @@ class GrpcMethodStats {
 
  private:
   friend class GrpcCallStats;
-  enum Index : size_t { kStarted, kReceived, kSent, kNanosecondsOk, kNanosecondsFailed, kHandled };
+  enum Index : size_t {
+    kStarted,
+    kReceived,
+    kSent,
+    kReceivedBytes,
+    kSentBytes,
+    kNanosecondsOk,
+    kNanosecondsFailed,
+    kHandled
+  };
   static constexpr size_t kTookOk = kHandled + kGrpcCodes;
   static constexpr size_t kTookFailed = kTookOk + kEdges.size() + 1;
   static constexpr size_t kCount = kTookFailed + kEdges.size() + 1;
@@ -64,12 +75,14 @@ class GrpcCallStats {
   void Received(size_t bytes) {
     if (method_ == nullptr) return;
     method_->counts_.Add(GrpcMethodStats::kReceived);
+    method_->counts_.Add(GrpcMethodStats::kReceivedBytes, bytes);
     ++trace_.requests;
     trace_.received_bytes += bytes;
   }
   void Sent(size_t bytes, uint64_t messages = 1) {
     if (method_ == nullptr) return;
     method_->counts_.Add(GrpcMethodStats::kSent, messages);
+    method_->counts_.Add(GrpcMethodStats::kSentBytes, bytes);
     trace_.sent_bytes += bytes;
     GrpcObserver* const observer = method_->observer_.get();
     if (observer != nullptr && observer->is_endless()) observer->OnSent(call_);

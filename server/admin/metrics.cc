@@ -1,5 +1,6 @@
 #include "server/admin/metrics.h"
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -61,6 +62,22 @@ void AddHealth(Page& page, const etcd::FaceCounters& face) {
   }
 }
 
+// As in etcd, a disarmed alarm reads 0. Otherwise its last value would stand for minutes.
+void AddAlarms(Page& page, const replica::LocalMember& member) {
+  std::map<std::pair<uint64_t, kv::AlarmType>, bool> alarms;
+  for (const replica::ClusterMember& each : member.members()) {
+    for (const kv::AlarmType type : {kv::AlarmType::kNoSpace, kv::AlarmType::kCorrupt})
+      alarms[{each.id, type}] = false;
+  }
+  const auto view = member.view();
+  for (const kv::Alarm& alarm : view->Alarms()) alarms[{alarm.member_id, alarm.type}] = true;
+  for (const auto& [alarm, is_active] : alarms) {
+    page.Gauge("etcd_debugging_server_alarms", "Whether an alarm is active (1) or not (0).",
+               is_active,
+               {{"server_id", HexId(alarm.first)}, {"alarm_type", kv::NameOf(alarm.second)}});
+  }
+}
+
 }  // namespace
 
 std::string HexId(uint64_t id) { return absl::StrCat(absl::Hex(id)); }
@@ -87,13 +104,13 @@ void AddServer(Page& page, const MetricsSources& sources) {
                "Number of requests that took more than 100 ms to apply.",
                static_cast<double>(counters.slow_applies.Get()));
   page.Counter("etcd_server_slow_read_indexes_total",
-               "Number of read index requests that had to be retried.",
-               static_cast<double>(counters.reads_repeated.Get()));
-  page.Counter("etcd_server_read_indexes_failed_total",
-               "Number of linearizable reads that timed out waiting for a read index.",
+               "Number of linearizable reads that timed out.",
                static_cast<double>(counters.reads_failed.Get()));
+  page.Counter("etcd_server_read_indexes_failed_total",
+               "Number of read index requests that were dropped, as at a leader change.",
+               static_cast<double>(counters.reads_repeated.Get()));
   page.Counter("etcd_server_learner_promote_successes",
-               "Number of successful learner promotions requested through this member as leader.",
+               "Number of successful learner promotions requested through this member.",
                static_cast<double>(sources.face.promotions.Get()));
   for (const auto& [reason, count] : sources.face.promotion_failures.Read()) {
     page.Counter("etcd_server_learner_promote_failures",
@@ -101,10 +118,7 @@ void AddServer(Page& page, const MetricsSources& sources) {
                  static_cast<double>(count), {{"Reason", reason}});
   }
   AddHealth(page, sources.face);
-  for (const kv::Alarm& alarm : sources.member.view()->Alarms()) {
-    page.Gauge("etcd_debugging_server_alarms", "Active alarms, 1 for each.", 1,
-               {{"server_id", HexId(alarm.member_id)}, {"alarm_type", kv::NameOf(alarm.type)}});
-  }
+  AddAlarms(page, sources.member);
 }
 
 // etcd's gates, and whether what they stand for is done: some of it always, whatever the flag says.

@@ -16,7 +16,6 @@
 #include <string_view>
 
 #include "net/grpc/grpc.h"
-#include "net/server.h"
 #include "server/admin/page.h"
 #include "server/etcd/face_counters.h"
 #include "server/replica/counters.h"
@@ -46,7 +45,6 @@ struct MetricsSources {
   const replica::MemberCounters& counters;
   const etcd::FaceCounters& face;
   const net::GrpcRouter& methods;
-  std::function<net::Server::Counters()> client_traffic;
   std::function<LogFacts()> log;
   std::function<replica::PeerTransport::Stats()> peers;
   std::function<uint64_t()> store_disk_bytes;

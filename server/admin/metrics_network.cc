@@ -92,19 +92,31 @@ void AddStreamFailures(Page& page, const std::string& path, const Numbers& numbe
                {{"API", watch ? "watch" : "lease-keepalive"}, {"Type", "receive"}});
 }
 
+// etcd's name for the request in its log; empty for a call that goes to neither log nor store.
+std::string RequestTypeOf(std::string_view path) {
+  const std::string method(path.substr(path.rfind('/') + 1));
+  if (path.starts_with("/etcdserverpb.Auth/"))
+    return method.starts_with("Auth") ? method : "Auth" + method;
+  if (method == "Compact") return "Compaction";
+  for (const char* same :
+       {"Range", "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseRevoke", "Alarm"}) {
+    if (method == same) return method;
+  }
+  return "";
+}
+
 // etcd's own histogram of the calls that go to the log or to the store.
 void AddRequest(Page& page, const std::string& path, const Numbers& numbers) {
-  constexpr std::string_view kService = "/etcdserverpb.";
-  if (!path.starts_with(kService)) return;
+  const std::string type = RequestTypeOf(path);
+  if (type.empty()) return;
   const auto edges = base::Edges<14>(0.001, 2);
-  const std::string method = path.substr(path.rfind('/') + 1);
   const char* help = "Request latency in seconds, by type.";
   page.Histogram("etcd_server_request_duration_seconds", help, edges,
                  Coarser(numbers.took_ok, edges), numbers.seconds_ok,
-                 {{"type", method}, {"success", "true"}});
+                 {{"type", type}, {"success", "true"}});
   page.Histogram("etcd_server_request_duration_seconds", help, edges,
                  Coarser(numbers.took_failed, edges), numbers.seconds_failed,
-                 {{"type", method}, {"success", "false"}});
+                 {{"type", type}, {"success", "false"}});
 }
 
 void AddPeers(Page& page, const MetricsSources& sources) {
@@ -135,17 +147,24 @@ void AddPeers(Page& page, const MetricsSources& sources) {
 }  // namespace
 
 void AddCalls(Page& page, const MetricsSources& sources) {
-  for (const auto& [path, entry] : sources.methods.unary()) {
-    if (IsOwnMethod(path)) continue;
-    const Numbers numbers = entry.stats->Read();
+  uint64_t received_bytes = 0;
+  uint64_t sent_bytes = 0;
+  const auto add = [&](const std::string& path, const net::GrpcMethodStats& stats) {
+    if (IsOwnMethod(path)) return;
+    const Numbers numbers = stats.Read();
     AddMethod(page, path, numbers, sources.extensive);
     AddRequest(page, path, numbers);
-  }
-  for (const auto& [path, entry] : sources.methods.stream()) {
-    const Numbers numbers = entry.stats->Read();
-    AddMethod(page, path, numbers, sources.extensive);
     AddStreamFailures(page, path, numbers);
-  }
+    received_bytes += numbers.received_bytes;
+    sent_bytes += numbers.sent_bytes;
+  };
+  for (const auto& [path, entry] : sources.methods.unary()) add(path, *entry.stats);
+  for (const auto& [path, entry] : sources.methods.stream()) add(path, *entry.stats);
+  page.Counter("etcd_network_client_grpc_received_bytes_total",
+               "Bytes of the gRPC messages received from clients.",
+               static_cast<double>(received_bytes));
+  page.Counter("etcd_network_client_grpc_sent_bytes_total",
+               "Bytes of the gRPC messages sent to clients.", static_cast<double>(sent_bytes));
   page.Counter("pintle_request_exceptions_total",
                "Unexpected exceptions that failed a request or a step of an API server task.",
                static_cast<double>(net::ContainedExceptions()));
@@ -162,11 +181,6 @@ void AddCalls(Page& page, const MetricsSources& sources) {
 }
 
 void AddNetwork(Page& page, const MetricsSources& sources) {
-  const net::Server::Counters traffic = sources.client_traffic();
-  page.Counter("etcd_network_client_grpc_received_bytes_total", "Bytes received from clients.",
-               static_cast<double>(traffic.bytes_received));
-  page.Counter("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to clients.",
-               static_cast<double>(traffic.bytes_sent));
   const replica::PeerTransport::Stats peers = sources.peers();
   for (const auto& [id, bytes] : peers.sent_bytes) {
     page.Counter("etcd_network_peer_sent_bytes_total", "Bytes sent to each peer.",

@@ -127,7 +127,8 @@ void AddStore(Page& page, const MetricsSources& sources) {
     for (const uint64_t count : times->counts()) ranges += count;
   }
   for (const std::string prefix : {"etcd_mvcc_", "etcd_debugging_mvcc_"}) {  // newer, older name
-    page.Counter(prefix + "range_total", "Number of range requests served by this member.",
+    page.Counter(prefix + "range_total",
+                 "Number of ranges read by this member, comparisons and previous values included.",
                  static_cast<double>(ranges));
     page.Counter(prefix + "put_total", "Number of puts applied by this member.",
                  Number(counters.puts));
@@ -136,8 +137,8 @@ void AddStore(Page& page, const MetricsSources& sources) {
         "Number of deletes applied by this member; each key of a revoked lease counts as one.",
         Number(counters.deletes));
     page.Counter(prefix + "txn_total",
-                 "Number of multi-operation transactions applied by this member.",
-                 Number(counters.txns));
+                 "Number of requests with several store operations on this member.",
+                 Number(counters.txns) + Number(sources.face.read_txns));
   }
   page.Gauge("etcd_debugging_mvcc_total_put_size_in_bytes",
              "Total size in bytes of the keys and values put on this member.",

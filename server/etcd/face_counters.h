@@ -99,12 +99,13 @@ struct WatchTurns {
 struct FaceCounters {
   base::SharedHistogram<20> ranges{0.0001, 2};  // that were answered
   base::SharedHistogram<20> failed_ranges{0.0001, 2};
-  base::Counter ranges_in_txns;  // of ranges only
+  base::Counter ranges_in_txns;  // of read-only ones, comparisons included
+  base::Counter read_txns;       // read-only ones with more than one comparison or range
   ClientVersions client_versions;
   base::Counter health_successes;
   base::Counter health_failures;
   ProbeCounts probes;
-  base::Counter promotions;               // of learners, by this member as leader
+  base::Counter promotions;               // of learners, requested through this member
   std::atomic<int64_t> watch_streams{0};  // open
   PromotionFailures promotion_failures;
   WatchTurns watch_turns;

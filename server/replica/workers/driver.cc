@@ -154,6 +154,7 @@ void Driver::TakeGone(raft::MemberId peer) {
 
 void Driver::TakeLink(raft::MemberId peer) {
   linked_.insert(peer);
+  deps_.counters.peers.Found(peer.value());  // two followers exchange no Raft messages
   deps_.cluster_clock.Ask(peer.value());
   replica_->node().ReportReachable(peer);
   if (campaign_at_ || replica_->node().soft_state().leader != raft::kNoMember) return;

@@ -19,31 +19,28 @@ using ::testing::Not;
 class MetricsTest : public ::testing::Test {
  protected:
   std::string Text(bool extensive = false) {
-    return MetricsText(
-        {.member = member_,
-         .counters = counters_,
-         .face = face_,
-         .methods = router_,
-         .client_traffic =
-             [] { return net::Server::Counters{.bytes_received = 11, .bytes_sent = 12}; },
-         .log =
-             [] {
-               LogFacts facts;
-               facts.syncs.counts[1] = 3;
-               facts.syncs.sum_seconds = 0.5;
-               facts.bytes_written = 77;
-               return facts;
-             },
-         .peers =
-             [] {
-               return replica::PeerTransport::Stats{.sent_bytes = {{0x32, 5}},
-                                                    .received_bytes = {{0x32, 6}},
-                                                    .send_failures = {{0x32, 1}},
-                                                    .receive_failures = {{0x32, 2}}};
-             },
-         .store_disk_bytes = [] { return uint64_t{4096}; },
-         .quota_bytes = 99,
-         .extensive = extensive});
+    return MetricsText({.member = member_,
+                        .counters = counters_,
+                        .face = face_,
+                        .methods = router_,
+                        .log =
+                            [] {
+                              LogFacts facts;
+                              facts.syncs.counts[1] = 3;
+                              facts.syncs.sum_seconds = 0.5;
+                              facts.bytes_written = 77;
+                              return facts;
+                            },
+                        .peers =
+                            [] {
+                              return replica::PeerTransport::Stats{.sent_bytes = {{0x32, 5}},
+                                                                   .received_bytes = {{0x32, 6}},
+                                                                   .send_failures = {{0x32, 1}},
+                                                                   .receive_failures = {{0x32, 2}}};
+                            },
+                        .store_disk_bytes = [] { return uint64_t{4096}; },
+                        .quota_bytes = 99,
+                        .extensive = extensive});
   }
 
   etcd::testing::FakeMember member_;
@@ -58,6 +55,8 @@ TEST_F(MetricsTest, Facts) {
   face_.client_versions.Count("3.5.0", false);
   face_.client_versions.Count("", true);
   face_.probes.Count("readyz", "non_learner", false);
+  counters_.reads_failed.Add(3);
+  counters_.reads_repeated.Add(4);
   counters_.peers.RoundTrip(0x32, absl::Milliseconds(1));
   counters_.peers.Lost(0x32);
   counters_.peers.Lost(0x32);
@@ -72,7 +71,9 @@ TEST_F(MetricsTest, Facts) {
            "\npintle_store_disk_bytes 4096\n",
            "\netcd_debugging_mvcc_keys_total 1\n",
            "\netcd_debugging_mvcc_current_revision 2\n",
-           "\netcd_network_client_grpc_received_bytes_total 11\n",
+           "\netcd_server_slow_read_indexes_total 3\n",
+           "\netcd_server_read_indexes_failed_total 4\n",
+           "\netcd_debugging_server_alarms{alarm_type=\"NOSPACE\",server_id=\"32\"} 0\n",
            "\netcd_network_peer_sent_bytes_total{To=\"32\"} 5\n",
            "\netcd_network_peer_received_bytes_total{From=\"32\"} 6\n",
            "\netcd_network_peer_sent_failures_total{To=\"32\"} 1\n",
@@ -137,8 +138,8 @@ TEST_F(MetricsTest, CallsByMethodTypeAndCode) {
   etcd::testing::FakeCall rpc(executor);
   net::GrpcCallStats call(rpc, rpc.trace());
   call.Begin(*router_.unary().at("/etcdserverpb.KV/Range").stats);
-  call.Received(1);
-  call.Sent(1);
+  call.Received(11);
+  call.Sent(12);
   call.End(absl::StatusCode::kOutOfRange);
   call.End(absl::StatusCode::kOk);  // too late
   const std::string labels =
@@ -157,9 +158,20 @@ TEST_F(MetricsTest, CallsByMethodTypeAndCode) {
       text,
       HasSubstr(
           "\netcd_server_request_duration_seconds_count{success=\"false\",type=\"Range\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("\netcd_network_client_grpc_received_bytes_total 11\n"));
+  EXPECT_THAT(text, HasSubstr("\netcd_network_client_grpc_sent_bytes_total 12\n"));
   EXPECT_THAT(text, Not(HasSubstr("grpc_server_handling_seconds")));
   EXPECT_THAT(Text(/*extensive=*/true),
               HasSubstr("\ngrpc_server_handling_seconds_count{" + labels + "} 1\n"));
+}
+
+TEST_F(MetricsTest, RequestDurationsHaveEtcdsTypes) {
+  for (const char* method : {"KV/Compact", "Auth/UserAdd", "Auth/AuthEnable", "Maintenance/Status"})
+    router_.Unary(std::string("/etcdserverpb.") + method, [](std::string_view, const auto&) {});
+  const std::string text = Text();
+  for (const std::string type : {"Compaction", "AuthUserAdd", "AuthEnable"})
+    EXPECT_THAT(text, HasSubstr(",type=\"" + type + "\"} 0\n"));
+  EXPECT_THAT(text, Not(HasSubstr(",type=\"Status\"")));
 }
 
 TEST_F(MetricsTest, StreamsThatCouldNotBeReceived) {
