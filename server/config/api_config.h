@@ -87,7 +87,7 @@ struct ApiConfig {
   // What that command line implies (apiserver_flags.h).
   bool is_from_kube_apiserver = false;
   std::map<std::string, std::string> host_paths;  // of its manifest's mounts
-  bool rbac_implies_node = true;
+  bool has_kube_apiserver_flags = false;          // also under envtest
   bool expects_controllers = true;
   absl::Duration webhook_start_wait;
   std::map<std::string, bool> admission_defaults;  // where they differ from a member's

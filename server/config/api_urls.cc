@@ -25,7 +25,7 @@ bool HasImpliedApi(const Config& config) {
   return !config.keyring.empty() && !config.api_is_requested;
 }
 
-bool KnowsUsers(const Config& config) {
+bool HasAuthenticationMethod(const Config& config) {
   const ApiConfig& api = config.api;
   return !config.keyring.empty() || !api.tls.trusted_ca_file.empty() ||
          !api.token_auth_file.empty() || !api.service_account_signing_key_file.empty() ||
@@ -33,16 +33,25 @@ bool KnowsUsers(const Config& config) {
          !api.authentication_config.empty() || !api.token_webhook.config_file.empty();
 }
 
+bool HasAlwaysAllowMode(const ApiConfig& api) {
+  return std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
+}
+
+bool KnowsUsers(const Config& config) {
+  const ApiConfig& api = config.api;
+  return HasAuthenticationMethod(config) || !api.anonymous_auth ||
+         (api.has_kube_apiserver_flags && HasAlwaysAllowMode(api));
+}
+
 bool ApiNeedsEtcdCertificate(const Config& config) {
-  return !KnowsUsers(config) &&
+  return !HasAuthenticationMethod(config) &&
          (config.client_tls.client_cert_auth || !config.client_tls.trusted_ca_file.empty());
 }
 
 absl::Status CheckApiUrls(const Config& config) {
-  // With kube-apiserver's command line, AlwaysAllow admits no anonymous request.
-  const bool open = !KnowsUsers(config) ||
-                    (std::ranges::count(config.api.authorization_modes, "AlwaysAllow") > 0 &&
-                     !config.api.is_from_kube_apiserver);
+  // AlwaysAllow is kube-apiserver's default, so its command line may have it on any address.
+  const bool open = !HasAuthenticationMethod(config) ||
+                    (HasAlwaysAllowMode(config.api) && !config.api.is_from_kube_apiserver);
   for (const Url& url : config.api_listen_urls) {
     if (IsLoopback(url) || config.api.insecure) continue;
     if (!url.tls()) {

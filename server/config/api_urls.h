@@ -12,7 +12,14 @@ bool IsLoopback(const Url& url);
 // By a keyring alone: no setting asks for it.
 bool HasImpliedApi(const Config& config);
 
-// Whether anything says who the API's users are. Without that it serves everybody.
+// Whether anything says who the API's users are.
+bool HasAuthenticationMethod(const Config& config);
+
+// Anywhere in --api-authorization-mode.
+bool HasAlwaysAllowMode(const ApiConfig& api);
+
+// Whether the API authenticates requests: it has a method, or its settings demand credentials.
+// Without that it serves everybody.
 bool KnowsUsers(const Config& config);
 
 // An API that knows no users has only the etcd port's client authentication, on its https URLs.

@@ -27,7 +27,6 @@ constexpr std::pair<const char*, const char*> kUpstreamDefaults[] = {
     {"audit-log-maxbackup", "100"},
     {"bind-address", "0.0.0.0"},
     {"cert-dir", "/var/run/kubernetes"},
-    {"enable-bootstrap-token-auth", "false"},
     {"etcd-compaction-interval", "5m"},
     {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"}};
 
@@ -92,7 +91,7 @@ absl::Status TranslateServing(FlagValues& values, Config& config) {
 
 void SetImpliedSettings(Use use, Config& config) {
   ApiConfig& api = config.api;
-  api.rbac_implies_node = false;
+  api.has_kube_apiserver_flags = true;
   // The embedded controllers would remove neither the finalizer nor the taint, so namespaces with a
   // claim would never be deleted and pods never scheduled.
   const bool has_upstream_controllers = use != Use::kEnvtestWithControllers;
@@ -204,6 +203,7 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
   rest.erase("etcd-servers");
   rest.erase("etcd-servers-overrides");
   if (use == Use::kMember) rest.insert(std::begin(kUpstreamDefaults), std::end(kUpstreamDefaults));
+  rest.emplace("enable-bootstrap-token-auth", "false");
   if (rest["authorization-mode"].empty()) rest.erase("authorization-mode");
   if (rest["authorization-config"].empty()) {
     rest.erase("authorization-config");

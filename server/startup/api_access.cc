@@ -60,11 +60,10 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
     PINTLE_RETURN_IF_ERROR(
         OfFlag("authorization-config", api.authorization_config, chain.status()));
     options.authorizers = *std::move(chain);
-  } else if (modes.empty() ? !KnowsUsers(config)
-                           : !has_webhook && std::ranges::count(modes, "AlwaysAllow") > 0) {
+  } else if (modes.empty() ? !KnowsUsers(config) : !has_webhook && HasAlwaysAllowMode(api)) {
     return absl::OkStatus();
   } else if (!modes.empty() &&
-             (!api.rbac_implies_node || modes != std::vector<std::string>{"RBAC"})) {
+             (api.has_kube_apiserver_flags || modes != std::vector<std::string>{"RBAC"})) {
     options.authorizers.clear();
     for (const std::string& mode : modes) {
       options.authorizers.push_back({*kube::ParseAuthorizerType(mode)});
@@ -78,19 +77,22 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
   return absl::OkStatus();
 }
 
-// As CheckApiUrls does for --api-authorization-mode, which it can see without reading a file.
+// Either configuration file can combine the two, and CheckApiUrls reads no files.
 absl::Status CheckAnonymousAccess(const Config& config, const kube::KubeOptions& options) {
   using Type = kube::AuthorizerOptions::Type;
-  if (config.api.authorization_config.empty() || config.api.insecure ||
-      std::ranges::all_of(config.api_listen_urls, IsLoopback) ||
-      !options.authentication.AllowsAnonymous("/api") ||
-      std::ranges::count(options.authorizers, Type::kAlwaysAllow, &kube::AuthorizerOptions::type) ==
-          0)
+  const ApiConfig& api = config.api;
+  const bool allows_all =
+      HasAlwaysAllowMode(api) || std::ranges::count(options.authorizers, Type::kAlwaysAllow,
+                                                    &kube::AuthorizerOptions::type) > 0;
+  if (!allows_all || api.insecure || std::ranges::all_of(config.api_listen_urls, IsLoopback) ||
+      !options.authentication.AllowsAnonymous("/api"))
     return absl::OkStatus();
-  return OfFlag("authorization-config", config.api.authorization_config,
-                base::WithAdvice(absl::FailedPreconditionError(
-                                     "AlwaysAllow would give anonymous requests full access"),
-                                 "remove that authorizer, or turn off anonymous access"));
+  const absl::Status open = base::WithAdvice(
+      absl::FailedPreconditionError("AlwaysAllow would give anonymous requests full access"),
+      "remove that authorizer, or turn off anonymous access");
+  return api.authorization_config.empty()
+             ? OfFlag("authentication-config", api.authentication_config, open)
+             : OfFlag("authorization-config", api.authorization_config, open);
 }
 
 absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
@@ -180,6 +182,10 @@ absl::Status SetIssuers(const ApiConfig& api, const kube::EgressSelector& egress
   PINTLE_RETURN_IF_ERROR(
       OfFlag("authentication-config", api.authentication_config,
              kube::ReadAuthenticationConfig(api.authentication_config, options)));
+  if (options.anonymous && !api.anonymous_auth) {
+    return OfFlag("authentication-config", api.authentication_config,
+                  absl::InvalidArgumentError("anonymous.enabled contradicts anonymous-auth=false"));
+  }
   for (kube::OidcOptions& issuer : options.oidc) {
     if (issuer.egress_selector_type.empty()) continue;
     if (api.egress_selector_config_file.empty())
@@ -223,9 +229,8 @@ absl::StatusOr<std::vector<kube::AuthorizerOptions>> ReadAuthorizers(
 
 absl::Status SetAuthentication(const ApiConfig& api, const kube::EgressSelector& egress,
                                kube::AuthenticationOptions& options) {
-  // As kube-apiserver, which never lets anonymous requests do everything.
-  const bool allows_all = std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
-  options.anonymous = api.anonymous_auth && !(api.is_from_kube_apiserver && allows_all);
+  // As in kube-apiserver, where only the authentication configuration can turn it on again.
+  options.anonymous = api.anonymous_auth && !HasAlwaysAllowMode(api);
   options.bootstrap_tokens = api.enable_bootstrap_token_auth;
   kube::FrontProxyOptions& proxy = options.front_proxy;
   proxy.allowed_names = api.requestheader_allowed_names;
@@ -253,6 +258,8 @@ absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) 
     if (egress.ok()) options.egress = *std::move(egress);
   }
   base::AddErrors(errors, SetAuthentication(config.api, options.egress, options.authentication));
+  // An API that knows no users has only anonymous ones.
+  if (!options.authentication.enabled) options.authentication.anonymous = true;
   base::AddErrors(errors, CheckFrontProxyIsNoUser(config.api, options.published_cas));
   base::AddErrors(errors, SetAuthorization(config, options));
   base::AddErrors(errors, CheckAnonymousAccess(config, options));

@@ -231,8 +231,6 @@ absl::Status ReadAuthenticationConfig(const std::string& path, AuthenticationOpt
   const Json& anonymous = At(config, {"anonymous"});
   if (anonymous.is_null()) return absl::OkStatus();
   const bool is_enabled = At(anonymous, {"enabled"}) == true;
-  PINTLE_RETURN_IF_ERROR(Require(options.anonymous || !is_enabled,
-                                 "anonymous.enabled contradicts anonymous-auth=false"));
   options.anonymous = is_enabled;
   for (const Json& condition : At(anonymous, {"conditions"}))
     options.anonymous_paths.push_back(StringAt(condition, {"path"}));

@@ -49,7 +49,7 @@ class OneMember(unittest.TestCase):
             self.assertIn("has no cluster 'last'", pintle("controllers", f"--kubeconfig={path}", check=False).stderr)
 
     def test_a_file_may_be_a_pipe(self) -> None:
-        self.member.start("--api-token-auth-file=/dev/stdin", "--api-authorization-mode=AlwaysAllow",
+        self.member.start("--api-token-auth-file=/dev/stdin",
                           wrapper=("bash", "-c", 'exec "$@" < <(echo secret,jane,1)', "-"))
         for token, status in (("secret", 200), ("other", 401)):
             self.assertEqual(self.member.api.request("GET", "/api", headers={"Authorization": "Bearer " + token})[0], status)
