@@ -142,6 +142,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   details.is_measured = now - measured_ < kMeasurementLasts && damage == noted_damage_;
   details.free_bytes = free_bytes_;
   details.unreadable = unreadable_;
+  details.plaintext = plaintext_;
   return details;
 }
 
@@ -151,21 +152,23 @@ void OwnFacts::Measure() {
     const absl::StatusOr<uint64_t> bytes = storage::MakePosixFileSystem()->FreeBytes(directory);
     if (bytes.ok()) free = std::min(free.value_or(UINT64_MAX), *bytes);
   }
-  absl::StatusOr<std::vector<std::string>> unreadable = std::vector<std::string>();
+  absl::StatusOr<kube::EncryptionFindings> found = kube::EncryptionFindings();
   if (fixed_.encryption) {
     const auto rules = encryption_ == nullptr ? nullptr : encryption_->rules();
-    unreadable = kube::FindUnreadableResources(*member_.load()->view(), rules.get());
+    found = kube::ExamineEncryption(*member_.load()->view(), rules.get());
   }
-  if (absl::IsDataLoss(unreadable.status())) unreadable = std::vector<std::string>();
+  if (absl::IsDataLoss(found.status())) found = kube::EncryptionFindings();
   replica::DamageReport damage = member_.load()->counters().damage.Get();
   UpdateDamageNote(damage_note_, damage);
   const base::MutexLock lock(mutex_);
   is_measuring_ = false;
   noted_damage_ = std::move(damage);
   free_bytes_ = free;
-  if (!unreadable.ok()) return;
-  unreadable_ = *std::move(unreadable);
-  unreadable_.resize(std::min(unreadable_.size(), kMaxListed));
+  if (!found.ok()) return;
+  unreadable_ = std::move(found->unreadable);
+  plaintext_ = std::move(found->plaintext);
+  for (auto* listed : {&unreadable_, &plaintext_})
+    listed->resize(std::min(listed->size(), kMaxListed));
   measured_ = replica::SteadyClock().Now();
 }
 

@@ -60,6 +60,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   absl::Time measured_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   std::optional<uint64_t> free_bytes_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::string> unreadable_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::string> plaintext_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server

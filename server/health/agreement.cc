@@ -137,14 +137,29 @@ std::optional<Finding> CompareKeysOf(const std::string& resource,
                  "Finish rolling out the encryption configuration (docs/keys.md).", {resource});
 }
 
+// A rule with identity alone exempts its resource on purpose, but hardly the Secrets.
+std::optional<Finding> FindIdentityFirst(const std::string& resource, const KeyIds& rules) {
+  const std::vector<std::string> keys = KeysFor(rules, resource);
+  if (keys.front() != kPlaintext || (keys.size() == 1 && resource != "secrets"))
+    return std::nullopt;
+  return Warning(
+      kinds::kEncryptionOff,
+      absl::StrCat(resource, " are written in plaintext: identity is their first provider"),
+      "Put a provider with a key before identity in the encryption configuration, and "
+      "then rewrite the objects (docs/keys.md).",
+      {resource});
+}
+
 void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
   std::map<std::string, const KeyIds*> members;
   std::set<std::string> resources;
+  std::set<std::string> plaintext;
   for (const MemberReport& report : survey.members) {
     const Details* details = report.details();
     if (details == nullptr || !details->encryption) continue;
     members[report.label()] = &*details->encryption;
     for (const auto& [resource, keys] : *details->encryption) resources.insert(resource);
+    plaintext.insert(details->plaintext.begin(), details->plaintext.end());
     if (details->unreadable.empty()) continue;
     found.push_back(Problem(
         kinds::kObjectsUnreadable,
@@ -157,9 +172,15 @@ void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
         report.subject()));
   }
   for (const std::string& resource : resources) {
-    if (std::optional<Finding> finding = CompareKeysOf(resource, members))
-      found.push_back(*std::move(finding));
+    std::optional<Finding> finding = CompareKeysOf(resource, members);
+    if (!finding) finding = FindIdentityFirst(resource, *members.begin()->second);
+    if (finding) found.push_back(*std::move(finding));
   }
+  if (plaintext.empty()) return;
+  found.push_back(Warning(
+      kinds::kObjectsInPlaintext,
+      absl::StrCat("objects in ", absl::StrJoin(plaintext, ", "), " are still stored in plaintext"),
+      "Once all members encrypt, rewrite the objects (docs/keys.md)."));
 }
 
 void CompareRotation(const Survey& survey, std::vector<Finding>& found) {

@@ -63,6 +63,8 @@ inline constexpr FindingKind kLevelHeld{"LevelHeld", "release"};
 inline constexpr FindingKind kKeyMissing{"KeyMissing", "encryption"};
 inline constexpr FindingKind kKeysDiffer{"KeysDiffer", "encryption"};
 inline constexpr FindingKind kObjectsUnreadable{"ObjectsUnreadable", "encryption"};
+inline constexpr FindingKind kEncryptionOff{"EncryptionOff", "encryption"};
+inline constexpr FindingKind kObjectsInPlaintext{"ObjectsInPlaintext", "encryption"};
 inline constexpr FindingKind kRotationsDiffer{"RotationsDiffer", "rotation"};
 inline constexpr FindingKind kRotationUnfinished{"RotationUnfinished", "rotation"};
 inline constexpr FindingKind kNoBackup{"NoBackup", "backup"};

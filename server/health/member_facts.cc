@@ -63,6 +63,7 @@ constexpr auto kDetailsFields = [](auto& details, auto visit) {
   visit("measured", details.is_measured);
   visit("freeBytes", details.free_bytes);
   visit("unreadable", details.unreadable);
+  visit("plaintext", details.plaintext);
 };
 
 constexpr auto kArchiveFields = [](auto& report, auto visit) {

@@ -81,6 +81,7 @@ struct Details {
   bool is_measured = false;  // a moment ago
   std::optional<uint64_t> free_bytes{};
   std::vector<std::string> unreadable{};  // prefixes of resources, such as "/registry/secrets/"
+  std::vector<std::string> plaintext{};   // likewise, of those that should be encrypted
 };
 
 struct MemberFacts {

@@ -97,6 +97,17 @@ class Diagnosis(ClusterTest):
         self.wait_until_healthy()
         self.assertEqual(self.create(2, "secrets", "second")[0], 201)
 
+    def test_4_objects_that_were_never_rewritten(self):
+        path = Path(self.folder, "encryption.yaml")
+        path.write_text(path.read_text().replace("[secrets]", "[secrets, configmaps]") + "  - identity: {}\n")
+        for i in range(3):
+            self.restart(i, f"--api-encryption-provider-config={path}")
+        for i in range(20):
+            self.assertEqual(self.create(0, "configmaps", f"{'az'[i % 2]}{i}")[0], 201)
+        self.all_report("warning", "encryption", "^objects in /registry/configmaps/ are still stored in plaintext")
+        self.cluster.kubectl("replace", "-f", "-", stdin=self.cluster.kubectl("get", "configmaps", "-A", "-o", "json").stdout)
+        self.wait_until_healthy()
+
 
 if __name__ == "__main__":
     main()

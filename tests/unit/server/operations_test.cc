@@ -200,6 +200,20 @@ TEST(Findings, CompareEncryptionKeysAmongTheMembersThatServeTheApi) {
   EXPECT_THAT(FindingsText(survey), HasSubstr("problem: m2 cannot read the *.* that m1 writes"));
 }
 
+TEST(Findings, ShowWhatIsNotEncryptedAlthoughItIsConfigured) {
+  Survey survey = HealthyCluster(1);
+  DetailsOf(survey, 0).encryption =
+      health::KeyIds{{"events", {"identity"}}, {"*.*", {"key", "identity"}}};
+  EXPECT_EQ(FindingsText(survey), "");
+  DetailsOf(survey, 0).plaintext = {"/registry/pods/"};
+  EXPECT_THAT(FindingsText(survey), HasSubstr("warning: objects in /registry/pods/ are still"));
+  for (const health::KeyIds& rules :
+       {health::KeyIds{{"secrets", {"identity"}}}, health::KeyIds{{"*.*", {"identity", "key"}}}}) {
+    DetailsOf(survey, 0).encryption = rules;
+    EXPECT_THAT(FindingsText(survey), HasSubstr("identity is their first provider"));
+  }
+}
+
 TEST(Findings, ShowSettingsThatDifferOrAreIgnored) {
   Survey survey = HealthyCluster(3);
   for (size_t i = 0; i < 3; ++i)

@@ -65,12 +65,31 @@ absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std:
   return sample;
 }
 
+// Every write since encryption began is encrypted, so the oldest object tells whether all are.
+absl::StatusOr<bool> HasObjectFromBeforeEncryption(const kv::ReadView& view,
+                                                   std::string_view prefix,
+                                                   const EncryptionRules* rules) {
+  const ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(prefix);
+  if (keys == nullptr || keys->KeyIds().front() == "identity") return false;
+  std::string end(prefix);
+  ++end.back();
+  const absl::StatusOr<kv::RangeResult> oldest = view.Range({.range = {std::string(prefix), end},
+                                                             .limit = 1,
+                                                             .sort_order = kv::SortOrder::kAscend,
+                                                             .sort_target = kv::SortTarget::kMod});
+  if (absl::IsDataLoss(oldest.status())) return false;  // damage has a finding of its own
+  PINTLE_RETURN_IF_ERROR(oldest.status());
+  kv::KeyValueView pair;
+  return !oldest->kvs.empty() && kv::ParseKeyValue(*oldest->kvs.front(), pair) &&
+         !IsSealed(pair.value);
+}
+
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> FindUnreadableResources(const kv::ReadView& view,
-                                                                 const EncryptionRules* rules) {
+absl::StatusOr<EncryptionFindings> ExamineEncryption(const kv::ReadView& view,
+                                                     const EncryptionRules* rules) {
   constexpr int kMaxPrefixes = 1000;
-  std::vector<std::string> unreadable;
+  EncryptionFindings found;
   std::string from = "/registry/";
   for (int i = 0; i < kMaxPrefixes; ++i) {
     PINTLE_ASSIGN_OR_RETURN(
@@ -91,9 +110,12 @@ absl::StatusOr<std::vector<std::string>> FindUnreadableResources(const kv::ReadV
     PINTLE_ASSIGN_OR_RETURN(
         const DecryptionSample sample,
         SampleDecryption(view, prefix, rules, prefix == kSecretsPrefix ? kMaxSampledKeys : 2));
-    if (sample.unreadable > 0) unreadable.emplace_back(prefix);
+    if (sample.unreadable > 0) found.unreadable.emplace_back(prefix);
+    PINTLE_ASSIGN_OR_RETURN(const bool has_plaintext,
+                            HasObjectFromBeforeEncryption(view, prefix, rules));
+    if (has_plaintext) found.plaintext.emplace_back(prefix);
   }
-  return unreadable;
+  return found;
 }
 
 absl::Status PlaintextGuard::Check(std::string_view key, const ViewSource& view) {

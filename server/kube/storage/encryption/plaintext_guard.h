@@ -19,10 +19,17 @@ namespace pintle::server::kube {
 
 class EncryptionRules;
 
-// The prefixes of the resources that have an object which `rules` cannot read, by a sample: as
-// PlaintextGuard's for Secrets, and two objects of each of up to 1,000 others. `rules` may be null.
-absl::StatusOr<std::vector<std::string>> FindUnreadableResources(const kv::ReadView& view,
-                                                                 const EncryptionRules* rules);
+// Prefixes of resources, such as "/registry/secrets/".
+struct EncryptionFindings {
+  std::vector<std::string> unreadable;  // with an object that the rules cannot read
+  std::vector<std::string> plaintext;   // with one that the rules would encrypt if it were written
+};
+
+// By a sample: as PlaintextGuard's for Secrets, and two objects of each of up to 1,000 other
+// resources. Plaintext is looked for in the object that was written longest ago. `rules` may be
+// null.
+absl::StatusOr<EncryptionFindings> ExamineEncryption(const kv::ReadView& view,
+                                                     const EncryptionRules* rules);
 
 class PlaintextGuard {
  public:
