@@ -50,6 +50,7 @@ pintle_library(pintle_net
     tls/expiring_clients.cc
     tls/handshake_queue.cc
     tls/memory_file.cc
+    tls/own_issuer.cc
     tls/pre_shared_key.cc
     tls/private_file.cc
     tls/saved_certificate.cc

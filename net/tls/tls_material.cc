@@ -19,6 +19,7 @@
 #include "base/system_cas.h"
 #include "net/io/concat.h"
 #include "net/tls/memory_file.h"
+#include "net/tls/own_issuer.h"
 
 namespace pintle::net {
 namespace {
@@ -206,6 +207,16 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   return absl::OkStatus();
 }
 
+absl::Status UseTrustedCas(SSL_CTX* context, const TlsOptions& options, bool tell_clients) {
+  if (!options.trusts_only_issuer)
+    return UseAuthorities(context, options.trusted_ca_file, tell_clients);
+  PINTLE_ASSIGN_OR_RETURN(const std::string issuer,
+                          ReadOwnIssuer(options.cert_file, options.trusted_ca_file));
+  const std::shared_ptr<MemoryFile> file = MemoryFile::Of(issuer);
+  if (file == nullptr) return absl::ResourceExhaustedError("cannot create a file in memory");
+  return UseAuthorities(context, file->path(), tell_clients);
+}
+
 // Otherwise OpenSSL looks for our certificate's issuers, and verifies it, in every handshake.
 void BuildChainOnce(SSL_CTX* context) {
   STACK_OF(X509)* chain = nullptr;
@@ -280,6 +291,8 @@ absl::Status CheckTogether(const TlsOptions& options) {
     return Bad(Concat("ClientKeyFile and ClientCertFile must both be present or both absent: key: ",
                       options.client_key_file, ", cert: ", options.client_cert_file, "]"));
   }
+  if (options.trusts_only_issuer && (options.cert_file.empty() || options.trusted_ca_file.empty()))
+    return Bad("trusting only the issuer needs a certificate and a trusted CA file");
   if (!options.allowed_common_names.empty() && !options.allowed_hostnames.empty()) {
     return Bad(Concat("AllowedCN and AllowedHostname are mutually exclusive (cn=\"",
                       options.allowed_common_names.front(), "\", hostname=\"",
@@ -316,7 +329,7 @@ absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOpti
         server, options.http2 ? SelectAlpn<kAlpnOffer> : SelectAlpn<kAlpnOfferOfOld>, nullptr);
     if (options.client_cert_auth || !options.trusted_ca_file.empty() ||
         !options.proxy_ca_file.empty()) {
-      PINTLE_RETURN_IF_ERROR(UseAuthorities(server, options.trusted_ca_file, true));
+      PINTLE_RETURN_IF_ERROR(UseTrustedCas(server, options, true));
       PINTLE_RETURN_IF_ERROR(UseProxyCa(*material));
       const int wanted = options.ask_for_certificate ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
       SSL_CTX_set_verify(server, SSL_VERIFY_PEER | wanted, nullptr);
@@ -330,7 +343,7 @@ absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOpti
   const std::string& cert_file = own_pair ? options.cert_file : options.client_cert_file;
   const std::string& key_file = own_pair ? options.key_file : options.client_key_file;
   if (!cert_file.empty()) PINTLE_RETURN_IF_ERROR(UsePair(client, cert_file, key_file));
-  PINTLE_RETURN_IF_ERROR(UseAuthorities(client, options.trusted_ca_file, false));
+  PINTLE_RETURN_IF_ERROR(UseTrustedCas(client, options, false));
   SSL_CTX_set_verify(client, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_cert_verify_callback(client, verify, nullptr);
   return material;

@@ -54,6 +54,7 @@ struct TlsOptions {
   std::string min_version = "TLS1.2";      // or TLS1.3
   std::string max_version;                 // empty: the highest
   bool http2 = true;                       // is what a client gets that offers it
+  bool trusts_only_issuer = false;         // of cert_file, and not all of trusted_ca_file
 };
 
 class TlsPolicy;

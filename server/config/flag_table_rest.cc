@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "base/status_macros.h"
 #include "server/config/flags.h"
 
 namespace pintle::server {
@@ -84,6 +85,12 @@ FlagSetter OneOfThese(std::vector<std::string> choices) {
     if (value.empty() || std::ranges::count(choices, value) > 0) return absl::OkStatus();
     return absl::InvalidArgumentError("invalid value");
   };
+}
+
+absl::Status SetTrustOnlyIssuer(Config& config, std::string_view value) {
+  PINTLE_ASSIGN_OR_RETURN(const bool is_on, ParseGoTruth(value));
+  config.client_tls.trusts_only_issuer = config.peer_tls.trusts_only_issuer = is_on;
+  return absl::OkStatus();
 }
 
 // Three numbers.
@@ -300,6 +307,10 @@ std::vector<Flag> OwnFlags() {
       {"client-cert-optional", "false",
        "Admit clients without a certificate, but only once authentication is enabled.", true,
        Truth([](Config& config) -> bool& { return config.client_tls.ask_for_certificate; })},
+      {"trust-only-issuer", "false",
+       "On the client and peer ports, trust only the CA that issued the port's own certificate, "
+       "and not all of its trusted CA file.",
+       true, SetTrustOnlyIssuer},
       {"report-version", "", "The etcd version reported to clients, for tests.", false,
        SetReportVersion},
   };

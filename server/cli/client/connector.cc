@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/system_cas.h"
 #include "net/tls/expiring_clients.h"
+#include "net/tls/own_issuer.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/config/api_urls.h"
 #include "server/keyring/member_certificates.h"
@@ -35,6 +36,10 @@ bool LeadsToThisMachine(const net::Endpoint& at) {
 absl::StatusOr<Connector> Connector::ForFlags(const ClientFlags& flags) {
   Connector connector;
   connector.client_tls_ = flags.tls;
+  if (flags.trusts_only_issuer) {
+    PINTLE_RETURN_IF_ERROR(
+        connector.KeepOwnIssuer(flags.tls.cert_file, connector.client_tls_.ca_file));
+  }
   PINTLE_ASSIGN_OR_RETURN(connector.credentials_, CredentialsOf(flags.user, flags.password));
   return connector;
 }
@@ -45,6 +50,9 @@ absl::StatusOr<Connector> Connector::ForMember(const Installation& installation,
   PINTLE_ASSIGN_OR_RETURN(Connector connector, ForFlags(flags));
   net::TlsOptions peer = ForDialing(config.peer_tls, config.peer_auto_tls);
   PINTLE_RETURN_IF_ERROR(connector.UseKeyring(installation, keyring::kMemberCommonName, peer));
+  if (config.peer_tls.trusts_only_issuer)
+    PINTLE_RETURN_IF_ERROR(
+        connector.KeepOwnIssuer(config.peer_tls.cert_file, peer.trusted_ca_file));
   PINTLE_RETURN_IF_ERROR(connector.KeepFilesOfProcess(peer));
   PINTLE_ASSIGN_OR_RETURN(connector.peer_tls_,
                           net::TlsPolicy::Create(std::move(peer), [](auto, auto) {}));
@@ -52,6 +60,9 @@ absl::StatusOr<Connector> Connector::ForMember(const Installation& installation,
   // With --client-cert-auth, the certificate's name is the etcd user.
   net::TlsOptions client = ForDialing(config.client_tls, config.client_auto_tls);
   PINTLE_RETURN_IF_ERROR(connector.UseKeyring(installation, "root", client));
+  if (config.client_tls.trusts_only_issuer)
+    PINTLE_RETURN_IF_ERROR(
+        connector.KeepOwnIssuer(config.client_tls.cert_file, client.trusted_ca_file));
   PINTLE_RETURN_IF_ERROR(connector.KeepFilesOfProcess(client));
   net::ClientTlsFlags& tls = connector.client_tls_;
   tls.skip_verify = tls.skip_verify || !client.verify_server;
@@ -143,6 +154,11 @@ absl::Status Connector::KeepFilesOfProcess(net::TlsOptions& own) {
       PINTLE_RETURN_IF_ERROR(Keep(*pem, *path));
   }
   return absl::OkStatus();
+}
+
+absl::Status Connector::KeepOwnIssuer(const std::string& cert_file, std::string& ca_file) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string issuer, net::ReadOwnIssuer(cert_file, ca_file));
+  return Keep(issuer, ca_file);
 }
 
 absl::Status Connector::Keep(const std::string& pem, std::string& path) {

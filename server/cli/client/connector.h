@@ -21,6 +21,7 @@ struct ClientFlags {
   net::ClientTlsFlags tls;
   std::string user;
   std::string password;
+  bool trusts_only_issuer = false;
 };
 
 class Connector {
@@ -46,6 +47,8 @@ class Connector {
   absl::Status UseKeyring(const Installation& installation, const std::string& name,
                           net::TlsOptions& own);
   absl::Status KeepFilesOfProcess(net::TlsOptions& own);
+  // Replaces `ca_file` with the issuer of `cert_file`.
+  absl::Status KeepOwnIssuer(const std::string& cert_file, std::string& ca_file);
   // Sets `path` to a file in memory.
   absl::Status Keep(const std::string& pem, std::string& path);
 

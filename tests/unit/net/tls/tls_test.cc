@@ -106,6 +106,54 @@ TEST_F(TlsTest, CarriesBytesBothWays) {
   EXPECT_THAT(events_, IsEmpty());
 }
 
+// With the files as cert-manager writes them: only the root is in the CA file.
+TEST_F(TlsTest, TrustsOnlyTheIssuerOfItsOwnCertificateIfAsked) {
+  const TestAuthority parent("parent", authority_), own("own", parent);
+  const TestAuthority sibling("sibling", parent), namesake("own", parent);
+  const auto files_of = [&](const TestAuthority& issuer, const std::string& name) {
+    issuer.Sign(name, name, "DNS:localhost");
+    for (const TestAuthority* above : {&issuer, &parent}) {
+      std::ofstream(issuer.CertificateOf(name), std::ios::app)
+          << std::ifstream(above->certificate()).rdbuf();
+    }
+    return TlsOptions{.cert_file = issuer.CertificateOf(name),
+                      .key_file = issuer.KeyOf(name),
+                      .trusted_ca_file = authority_.certificate()};
+  };
+  TlsOptions options = files_of(own, "member");
+  const auto trusts_root = Policy(options);
+  options.trusts_only_issuer = true;
+  const auto member = Policy(options), client = Policy(files_of(own, "app"));
+  EXPECT_EQ(Talk(member, *client), "app:hi");
+  EXPECT_EQ(Talk(member, *member), "member:hi");
+  for (const TestAuthority* other : {&sibling, &namesake, &parent}) {
+    const auto stranger = Policy(files_of(*other, "stranger"));
+    EXPECT_EQ(Talk(trusts_root, *stranger), "stranger:hi");
+    EXPECT_EQ(Talk(member, *stranger), "");
+    EXPECT_EQ(Talk(stranger, *member), "");
+  }
+
+  files_of(own, "member");  // a renewal
+  EXPECT_EQ(Talk(member, *client), "app:hi");
+  const TlsOptions moved = files_of(sibling, "member");
+  std::filesystem::rename(moved.cert_file, options.cert_file);
+  std::filesystem::rename(moved.key_file, options.key_file);
+  EXPECT_EQ(Talk(member, *client), "");
+  EXPECT_EQ(Talk(member, *Policy(files_of(sibling, "app"))), "app:hi");
+}
+
+TEST_F(TlsTest, FindsItsIssuerInTheCaFileOrFails) {
+  const TestAuthority other("other");
+  options_.trusts_only_issuer = true;
+  for (const std::string& ca_file : {std::string(), other.certificate()}) {
+    options_.trusted_ca_file = ca_file;
+    EXPECT_FALSE(TlsPolicy::Create(options_, [](auto, auto) {}).ok());
+  }
+  options_.trusted_ca_file = authority_.certificate();
+  UseClient("alice");
+  EXPECT_EQ(Talk(), "alice:hi");
+}
+
 TEST_F(TlsTest, AlpnChoosesHttp1WhereThatIsAllAndRefusesWhatIsNeither) {
   const auto server = Policy(options_);
   const auto client = Policy(client_options_);
