@@ -2,5 +2,6 @@
 #include "server/cli/run.h"
 
 int main(int argc, char** argv) {
-  return pintle::server::cli::RunCommandLine(std::vector<std::string>(argv + 1, argv + argc));
+  namespace cli = pintle::server::cli;
+  return cli::RunCommandLine(cli::TakeArguments({argv + 1, argv + argc}));
 }

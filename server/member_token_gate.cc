@@ -13,10 +13,28 @@
 namespace pintle::server {
 namespace {
 
-// The files are read now, since the operator may have changed them for the next start.
-absl::StatusOr<keyring::JoinOffer> OfferOf(Config config) {
+std::optional<std::string> TokenSecretIn(const kv::ReadView& view, const keyring::Keyring& keys,
+                                         std::string_view id) {
+  const std::string key = keyring::kJoinTokenPrefix + std::string(id);
+  const std::string_view wanted = key;
+  const auto found = view.Find({&wanted, 1}, 0, SIZE_MAX);
+  kv::KeyValueView pair;
+  if (!found.ok() || found->empty() || found->front() == nullptr ||
+      !kv::ParseKeyValue(*found->front(), pair))
+    return std::nullopt;
+  const auto token = keyring::UnsealToken(keys, key, pair.create_revision, std::string(pair.value));
+  if (!token || token->expires <= absl::Now()) return std::nullopt;
+  return token->secret;
+}
+
+// The files are read now, since the operator may have changed them for the next start. So the
+// keyring may be a rotation's step ahead of the member, and the token must be valid for it too.
+absl::StatusOr<keyring::JoinOffer> OfferOf(Config config, const kv::ReadView& view,
+                                           std::string_view id, const std::string& secret) {
   constexpr size_t kMaxOfferedBytes = size_t{1} << 20;
   PINTLE_ASSIGN_OR_RETURN(keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
+  if (TokenSecretIn(view, keys, id) != secret)
+    return absl::PermissionDeniedError("the token is revoked, or a key rotation has ended it");
   // With a list of one, a machine that has lost its disk would found a cluster as that member.
   if (keys.members.size() == 1) keys.members.clear();
   keyring::JoinOffer offer{.keyring = keyring::ToText(keys)};
@@ -45,40 +63,22 @@ absl::StatusOr<keyring::JoinOffer> OfferOf(Config config) {
 
 }  // namespace
 
-std::optional<std::string> MemberTokenGate::SecretIn(const kv::ReadView& view,
-                                                     std::string_view id) const {
-  const std::string key = keyring::kJoinTokenPrefix + std::string(id);
-  const std::string_view wanted = key;
-  const auto found = view.Find({&wanted, 1}, 0, SIZE_MAX);
-  kv::KeyValueView pair;
-  if (!found.ok() || found->empty() || found->front() == nullptr ||
-      !kv::ParseKeyValue(*found->front(), pair))
-    return std::nullopt;
-  const auto token =
-      keyring::UnsealToken(keyring_, key, pair.create_revision, std::string(pair.value));
-  if (!token || token->expires <= absl::Now()) return std::nullopt;
-  return token->secret;
-}
-
 std::optional<std::string> MemberTokenGate::SecretOf(std::string_view id) {
   const replica::LocalMember* const member = member_;
   if (member == nullptr || !member->store_usable()) return std::nullopt;
-  return SecretIn(*member->view(), id);
+  return TokenSecretIn(*member->view(), keyring_, id);
 }
 
 // A member that is behind or cut off may not know of a revocation, so it asks a quorum first.
 void MemberTokenGate::Respond(const std::string& id, std::function<void(std::string)> send) {
   replica::LocalMember& member = *member_;
-  member.LinearizableRead([self = shared_from_this(), &member, id, send = std::move(send)](
+  // A client of the store may swap the token's value meanwhile, so the secret must stay the same.
+  const std::string secret = SecretOf(id).value_or("");
+  member.LinearizableRead([self = shared_from_this(), &member, id, secret, send = std::move(send)](
                               const absl::StatusOr<std::shared_ptr<const kv::ReadView>>& view) {
-    member.RunInBackground([self, id, send, view] {
-      absl::StatusOr<keyring::JoinOffer> offer =
-          absl::PermissionDeniedError("the token is revoked");
-      if (!view.ok()) {
-        offer = view.status();
-      } else if (self->SecretIn(**view, id)) {
-        offer = OfferOf(self->config_);
-      }
+    member.RunInBackground([self, id, secret, send, view] {
+      const absl::StatusOr<keyring::JoinOffer> offer =
+          view.ok() ? OfferOf(self->config_, **view, id, secret) : view.status();
       send(keyring::ToText(
           offer.ok() ? *offer
                      : keyring::JoinOffer{.error = std::string(offer.status().message())}));

@@ -30,8 +30,6 @@ class MemberTokenGate final : public replica::TokenGate,
   void Respond(const std::string& id, std::function<void(std::string)> send) override;
 
  private:
-  std::optional<std::string> SecretIn(const kv::ReadView& view, std::string_view id) const;
-
   const Config config_;
   const keyring::Keyring keyring_;
   std::atomic<replica::LocalMember*> member_ = nullptr;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstring>
 #include <iostream>
 
 #include "absl/strings/strip.h"
@@ -15,6 +16,7 @@
 #include "server/cli/member/procedures.h"
 #include "server/config/flags.h"
 #include "server/etcd/version.h"
+#include "server/keyring/hidden_tokens.h"
 #include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
 #include "server/serve.h"
@@ -37,8 +39,9 @@ std::string VersionText() {
 std::string ErrorLines(const absl::Status& status) {
   const std::string advice = base::AdviceOf(status);
   // A member's own errors begin with the name that the caller prints too.
-  return WithoutControls(std::string(absl::StripPrefix(status.message(), "pintle: ")) + "\n" +
-                         (advice.empty() ? "" : advice + "\n"));
+  return keyring::WithoutJoinTokens(
+      WithoutControls(std::string(absl::StripPrefix(status.message(), "pintle: ")) + "\n" +
+                      (advice.empty() ? "" : advice + "\n")));
 }
 
 int RunMember(const std::vector<std::string>& flags) {
@@ -88,7 +91,8 @@ int RunCommand(const Command& command, std::span<const std::string> arguments) {
 int RejectCommand(const std::string& name) {
   std::vector<std::string_view> names = {"help", "version"};
   for (const Command& command : Commands()) names.push_back(command.name);
-  std::cerr << "pintle: '" << name << "' is not a valid flag or command";
+  std::cerr << "pintle: '" << keyring::WithoutJoinTokens(name)
+            << "' is not a valid flag or command";
   if (const std::string_view meant = NearestName(name, names); !meant.empty())
     std::cerr << "; did you mean '" << meant << "'?";
   std::cerr << "\n`pintle help` lists the commands.\n";
@@ -96,6 +100,15 @@ int RejectCommand(const std::string& name) {
 }
 
 }  // namespace
+
+std::vector<std::string> TakeArguments(std::span<char*> words) {
+  std::vector<std::string> arguments(words.begin(), words.end());
+  // Only these take a token. A member's flags must stay, because commands read them from /proc.
+  if (!arguments.empty() && (arguments[0] == "cluster" || arguments[0] == "token")) {
+    for (char* word : words) keyring::HideJoinTokens({word, std::strlen(word)});
+  }
+  return arguments;
+}
 
 int RunCommandLine(std::vector<std::string> arguments) {
   const auto has_word = [&] {

@@ -1,5 +1,6 @@
 pintle_sources(pintle_server
   COLD
+    hidden_tokens.cc
     join_objects.cc
     join_token.cc
     keyring.cc

@@ -13,12 +13,18 @@
 namespace pintle::server::keyring {
 namespace {
 
+constexpr size_t kTokenIdBytes = 4;
 constexpr size_t kTokenRandomBytes = 20;
 constexpr size_t kTokenSecretBytes = 32;
 
 // It is also the token's checksum.
 std::string TokenIdOf(const std::string& random) {
-  return absl::BytesToHexString(crypto::Sha256(random).substr(0, 4));
+  return absl::BytesToHexString(crypto::Sha256(random).substr(0, kTokenIdBytes));
+}
+
+// A token of a rotation must not open under the keyring that the rotation leaves behind.
+std::string TokenContext(const Keyring& keyring, const std::string& key, int64_t create_revision) {
+  return absl::StrCat(key, "@", create_revision, keyring.is_rotating() ? "@rotation" : "");
 }
 
 }  // namespace
@@ -42,23 +48,31 @@ absl::StatusOr<net::PreSharedKey> ParseJoinToken(const std::string& text) {
   return net::PreSharedKey{id, crypto::HmacSha256(random, "pintle join token")};
 }
 
+bool HoldsJoinToken(const std::string& text) {
+  constexpr size_t kIdDigits = 2 * kTokenIdBytes;
+  for (size_t dot = text.find('.', kIdDigits); dot != std::string::npos;
+       dot = text.find('.', dot + 1)) {
+    if (ParseJoinToken(text.substr(dot - kIdDigits, kIdDigits + 1 + 2 * kTokenRandomBytes)).ok())
+      return true;
+  }
+  return false;
+}
+
 std::string SealToken(const Keyring& keyring, const std::string& key, int64_t create_revision,
                       const StoredToken& token) {
-  return crypto::Seal(keyring.current.sealing_key, absl::StrCat(key, "@", create_revision),
+  return crypto::Seal(keyring.newest().sealing_key, TokenContext(keyring, key, create_revision),
                       absl::StrCat(token.secret, absl::ToUnixSeconds(token.expires)));
 }
 
 std::optional<StoredToken> UnsealToken(const Keyring& keyring, const std::string& key,
                                        int64_t create_revision, const std::string& value) {
-  for (const Secrets* secrets : keyring.trusted()) {
-    const std::optional<std::string> plain =
-        crypto::Unseal(secrets->sealing_key, absl::StrCat(key, "@", create_revision), value);
-    int64_t expires = 0;
-    if (plain && plain->size() > kTokenSecretBytes &&
-        absl::SimpleAtoi(plain->substr(kTokenSecretBytes), &expires))
-      return StoredToken{plain->substr(0, kTokenSecretBytes), absl::FromUnixSeconds(expires)};
-  }
-  return std::nullopt;
+  const std::optional<std::string> plain = crypto::Unseal(
+      keyring.newest().sealing_key, TokenContext(keyring, key, create_revision), value);
+  int64_t expires = 0;
+  if (!plain || plain->size() <= kTokenSecretBytes ||
+      !absl::SimpleAtoi(plain->substr(kTokenSecretBytes), &expires))
+    return std::nullopt;
+  return StoredToken{plain->substr(0, kTokenSecretBytes), absl::FromUnixSeconds(expires)};
 }
 
 std::string ToText(const JoinOffer& offer) {

@@ -18,6 +18,8 @@ namespace pintle::server::keyring {
 std::string GenerateJoinToken();
 // INVALID_ARGUMENT, without the text: it was not generated, or is mistyped.
 absl::StatusOr<net::PreSharedKey> ParseJoinToken(const std::string& text);
+// Anywhere in `text`, and with a correct checksum.
+bool HoldsJoinToken(const std::string& text);
 
 inline constexpr char kJoinTokenPrefix[] = "/pintle/join-tokens/";  // the ID follows
 
@@ -26,7 +28,8 @@ struct StoredToken {
   absl::Time expires;
 };
 // The value is bound to its key's create_revision. So whoever can write to the store can neither
-// make a token nor put a revoked one back.
+// make a token nor put a revoked one back. Only the newest sealing key counts, since a token
+// fetches all keys. The start and the end of a rotation each end all tokens.
 std::string SealToken(const Keyring& keyring, const std::string& key, int64_t create_revision,
                       const StoredToken& token);
 std::optional<StoredToken> UnsealToken(const Keyring& keyring, const std::string& key,

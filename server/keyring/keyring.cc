@@ -7,10 +7,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/bounded_json.h"
 #include "base/crypto/sealed.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "server/keyring/hidden_tokens.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -72,6 +74,7 @@ Keyring FromJson(const json& object) {
   keyring.current = SecretsOf(object);
   if (object.contains("next")) keyring.next = SecretsOf(object["next"]);
   if (object.contains("previous")) keyring.previous = SecretsOf(object["previous"]);
+  keyring.archive_keys = object.value("archive-keys", std::vector<std::string>());
   return keyring;
 }
 
@@ -89,6 +92,11 @@ bool IsWhole(const Keyring& keyring, bool is_shared) {
 absl::Status CheckMembers(const Members& members) {
   if (members.empty()) return absl::InvalidArgumentError("no members specified");
   for (const auto& [name, hosts] : members) {
+    // As a host, it would be sent to the name servers, and end up in certificates.
+    if (const std::string all = absl::StrCat(name, "=", absl::StrJoin(hosts, ","));
+        WithoutJoinTokens(all) != all) {
+      return absl::InvalidArgumentError("a join token is neither a member's name nor a host");
+    }
     if (name.empty() || name.find_first_of("=,/ \t\n\"") != std::string::npos) {
       return absl::InvalidArgumentError(absl::StrCat("'", name, "' is not a valid member name"));
     }
@@ -132,8 +140,11 @@ absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now) {
   return secrets;
 }
 
+std::string MakeArchiveKey() { return absl::Base64Escape(crypto::NewSealingKey()); }
+
 absl::StatusOr<Keyring> MakeKeyring(absl::Time now) {
   Keyring keyring;
+  keyring.archive_keys = {MakeArchiveKey()};
   keyring.cluster_token =
       absl::StrCat("pintle-", absl::BytesToHexString(crypto::NewSealingKey().substr(0, 8)));
   PINTLE_ASSIGN_OR_RETURN(keyring.current, MakeSecrets("", now));
@@ -174,13 +185,14 @@ std::string ToText(const Keyring& keyring) {
   json object = ToJson(keyring.current);
   object["pintle-keyring"] = kVersionShared;
   if (!keyring.is_shared()) {
-    object["pintle-keyring"] = keyring.next || keyring.previous ? kVersionDuringRotation : kVersion;
+    object["pintle-keyring"] = keyring.is_rotating() ? kVersionDuringRotation : kVersion;
     object["member"] = keyring.member;
     object["members"] = keyring.members;
   }
   object["cluster-token"] = keyring.cluster_token;
   if (keyring.next) object["next"] = ToJson(*keyring.next);
   if (keyring.previous) object["previous"] = ToJson(*keyring.previous);
+  if (!keyring.archive_keys.empty()) object["archive-keys"] = keyring.archive_keys;
   return object.dump(1) + "\n";
 }
 

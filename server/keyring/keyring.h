@@ -39,8 +39,12 @@ struct Keyring {
   // Also trusted, during a rotation; at most one is set.
   std::optional<Secrets> next;
   std::optional<Secrets> previous;
+  // For a member whose archive-key-file names the keyring. The first encrypts, and all decrypt.
+  // Empty in a keyring from release 1.3.0 or earlier, whose archive must stay as it is.
+  std::vector<std::string> archive_keys;  // in base64
 
   bool is_shared() const { return members.empty(); }
+  bool is_rotating() const { return next || previous; }
   // Empty if it does not list that member.
   std::vector<std::string> HostsOf(const std::string& name) const;
   // `current` comes first.
@@ -53,6 +57,9 @@ struct Keyring {
 
 // `suffix` ends the CAs' names.
 absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now);
+
+// As a line of a key file.
+std::string MakeArchiveKey();
 
 // A shared one.
 absl::StatusOr<Keyring> MakeKeyring(absl::Time now);

@@ -1,5 +1,6 @@
 #include "server/keyring/rotation.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -12,12 +13,16 @@ namespace pintle::server::keyring {
 
 absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
                                             const Members& members, absl::Time now) {
+  // All members can read with a new archive key before any writes with it. The old keys stay, since
+  // the archive and the backups still have files that need them.
+  std::vector<std::string>& archive_keys = keyring.archive_keys;
   if (keyring.next) {
     if (step != RotationStep::kSwitch) {
       return absl::FailedPreconditionError("the next step for this keyring is --rotate=switch");
     }
     keyring.previous = std::exchange(keyring.current, *keyring.next);
     keyring.next.reset();
+    if (!archive_keys.empty()) std::ranges::rotate(archive_keys, archive_keys.end() - 1);
   } else if (keyring.previous) {
     if (step != RotationStep::kFinish) {
       return absl::FailedPreconditionError("the next step for this keyring is --rotate=finish");
@@ -31,6 +36,7 @@ absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
     // Distinct names tell the two CAs of a bundle apart, in error messages too.
     PINTLE_ASSIGN_OR_RETURN(keyring.next,
                             MakeSecrets(absl::StrCat("@", absl::ToUnixSeconds(now)), now));
+    if (!archive_keys.empty()) archive_keys.push_back(MakeArchiveKey());
   }
   if (!members.empty()) keyring.members = members;
   if (keyring.is_shared()) return std::vector{keyring};

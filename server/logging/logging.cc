@@ -19,6 +19,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "server/keyring/hidden_tokens.h"
 #include "server/logging/journal_sink.h"
 #include "server/logging/log_rotation.h"
 
@@ -114,6 +115,7 @@ class JsonFormatter final : public spdlog::formatter {
     line += '"';
     line += pieces.fields;
     line += "}\n";
+    keyring::HideJoinTokens(line);
     out.append(line.data(), line.data() + line.size());
   }
   std::unique_ptr<spdlog::formatter> clone() const override {
@@ -135,6 +137,7 @@ class ConsoleFormatter final : public spdlog::formatter {
       absl::StrAppend(&line, "\t{", std::string(pieces.fields.substr(1)), "}");
     }
     line += '\n';
+    keyring::HideJoinTokens(line);
     out.append(line.data(), line.data() + line.size());
   }
   std::unique_ptr<spdlog::formatter> clone() const override {

@@ -52,7 +52,10 @@ class ArchiveOpener {
   absl::StatusOr<archive::ArchiverThread::Destination> operator()() {
     PINTLE_RETURN_IF_ERROR(settings_);
     if (!keys_) {
-      PINTLE_ASSIGN_OR_RETURN(keys_, archive::Keys::Read(key_file_));
+      PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(key_file_));
+      if (!key_file_.empty() && keys.all.empty())
+        return absl::FailedPreconditionError(key_file_ + ": this keyring has no archive key");
+      keys_ = std::move(keys);
     }
     if (bucket_ == nullptr) {
       PINTLE_ASSIGN_OR_RETURN(bucket_, archive::OpenBucket(location_));

@@ -14,6 +14,7 @@ struct Keys {
   };
 
   // One key a line, as 32 bytes in base64; '#' begins a comment. An empty path gives no keys.
+  // The file may also be a keyring, which has no keys if it is from release 1.3.0 or earlier.
   // Errors hold no secrets.
   static absl::StatusOr<Keys> Read(const std::string& path);
   // `secret`: 32 bytes.

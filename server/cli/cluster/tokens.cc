@@ -31,26 +31,40 @@ absl::StatusOr<AdminClient> ConnectForTokens(const Installation& machine,
   return ConnectAsRoot(connector, survey, 0);
 }
 
+// With the keyring from before a rotation, the token would be invalid at once. With the one from
+// after it, the token would outlast the rotation, during which it was made.
+absl::Status CheckTokenEndsWithRotation(const Installation& machine, const Connector& connector) {
+  if (machine.keyring->is_rotating()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const Survey survey, SurveyOwnCluster(machine, connector));
+  for (const MemberReport& report : survey.members) {
+    if (report.details() == nullptr || report.details()->rotation_step.empty()) continue;
+    return Obstacle(report.label() + " is in a key rotation, and this machine's keyring is not",
+                    "Finish rolling out the rotation's current step first.");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status DeleteToken(Client& client, const std::string& id) {
   etcdserverpb::DeleteRangeRequest request;
   request.set_key(keyring::kJoinTokenPrefix + id);
   return client.Call<etcdserverpb::DeleteRangeResponse>("KV/DeleteRange", request).status();
 }
 
-// Of those that are valid, by ID.
-absl::StatusOr<std::map<std::string, absl::Time>> ReadExpiries(Client& client,
-                                                               const keyring::Keyring& keys) {
+// By ID. None: `keys` do not accept the token, though a member at another step of a rotation may.
+using Expiries = std::map<std::string, std::optional<absl::Time>>;
+
+absl::StatusOr<Expiries> ReadExpiries(Client& client, const keyring::Keyring& keys) {
   etcdserverpb::RangeRequest request;
   const std::string prefix = keyring::kJoinTokenPrefix;
   request.set_key(prefix);
   request.set_range_end(prefix + "\xff");
   PINTLE_ASSIGN_OR_RETURN(const auto response,
                           client.Call<etcdserverpb::RangeResponse>("KV/Range", request));
-  std::map<std::string, absl::Time> expiries;
+  Expiries expiries;
   for (const auto& pair : response.kvs()) {
-    if (const auto token =
-            keyring::UnsealToken(keys, pair.key(), pair.create_revision(), pair.value()))
-      expiries[pair.key().substr(prefix.size())] = token->expires;
+    const auto token = keyring::UnsealToken(keys, pair.key(), pair.create_revision(), pair.value());
+    expiries[pair.key().substr(prefix.size())] =
+        token ? std::optional(token->expires) : std::nullopt;
   }
   return expiries;
 }
@@ -62,7 +76,7 @@ std::string ExpiryText(absl::Time time) {
 }  // namespace
 
 TokenOptions::TokenOptions(CLI::App& app, const char* ttl_flag) {
-  AddOption(app, "--token TOKEN", token_, "The join token")
+  AddOption(app, "--token TOKEN", token_, "The join token; prefer the variable or a file")
       ->envname("PINTLE_TOKEN")
       ->check(NotEmpty());
   AddOption(app, "--token-file FILE", file_,
@@ -125,8 +139,9 @@ absl::Status PrintJoinLine(const Installation& machine, const Connector& connect
   Report()["token"] = token;
   Note(absl::StrCat("Run this as root on each new machine before ", ExpiryText(absl::Now() + ttl),
                     ". The token gives full control of the cluster."));
-  return PrintResult("command", absl::StrCat("pintle cluster join ", absl::StrJoin(hosts, " "),
-                                             " --token ", token, "\n"));
+  // Every user of a machine can read a process's arguments, but not its variables.
+  return PrintResult("command", absl::StrCat("PINTLE_TOKEN=", token, " pintle cluster join ",
+                                             absl::StrJoin(hosts, " "), "\n"));
 }
 
 absl::Status TokenGenerateCommand(CLI::App& app, Context& context) {
@@ -142,6 +157,7 @@ absl::Status TokenCreateCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Installation machine, FindInstallation(context.member));
   PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(machine, context.client));
   PINTLE_RETURN_IF_ERROR(ConnectForTokens(machine, connector).status());
+  PINTLE_RETURN_IF_ERROR(CheckTokenEndsWithRotation(machine, connector));
   const std::string token = given.empty() ? keyring::GenerateJoinToken() : given;
   Plan plan;
   PlanGrownMarker(machine, plan);
@@ -160,10 +176,11 @@ absl::Status TokenListCommand(CLI::App& app, Context& context) {
         Plan plan;
         Report()["tokens"] = nlohmann::json::array();
         for (const auto& [id, expires] : expiries) {
-          Report()["tokens"].push_back({{"id", id}, {"expires", ExpiryText(expires)}});
-          plan.notes.push_back(absl::StrCat(id, " expires at ", ExpiryText(expires)));
+          if (!expires) continue;
+          Report()["tokens"].push_back({{"id", id}, {"expires", ExpiryText(*expires)}});
+          plan.notes.push_back(absl::StrCat(id, " expires at ", ExpiryText(*expires)));
         }
-        if (expiries.empty()) plan.notes.emplace_back("The cluster has no join token.");
+        if (plan.notes.empty()) plan.notes.emplace_back("The cluster has no join token.");
         return plan;
       });
 }

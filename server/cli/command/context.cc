@@ -7,9 +7,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/keyring/join_token.h"
 
 namespace pintle::server::cli {
 namespace {
+
+// ID is that of `token revoke`.
+constexpr const char* kOptionsForSecrets[] = {"--token", "ID", "--initial-cluster-token", "--user",
+                                              "--password"};
 
 void AddMemberFlags(CLI::App& app, MemberHints& hints, bool by_keyring) {
   std::vector<CLI::Option*> added;
@@ -33,6 +38,17 @@ absl::Status PlanAndExecute(const absl::StatusOr<Installation>& member, const Co
   return Execute(plan, context.run);
 }
 
+// As a host, a path or a name, a token would reach name servers, files and the output. Null: none.
+const CLI::Option* FindMisplacedToken(const CLI::App& app) {
+  for (const CLI::Option* option : app.get_options()) {
+    const auto is_named = [option](const char* name) { return option->check_name(name); };
+    if (std::ranges::any_of(option->results(), keyring::HoldsJoinToken) &&
+        std::ranges::none_of(kOptionsForSecrets, is_named))
+      return option;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 void Context::AddSharedFlags(CLI::App& app, int traits) {
@@ -52,6 +68,10 @@ void Context::AddSharedFlags(CLI::App& app, int traits) {
     add("--key FILE", client.tls.key_file, "ETCDCTL_KEY", "The client certificate's private key");
     app.add_flag("--insecure-skip-tls-verify", client.tls.skip_verify, "Do not verify the member")
         ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY")
+        ->group("Connection");
+    app.add_flag("--trust-only-issuer", client.trusts_only_issuer,
+                 "Trust only the CA that issued --cert, and not all of --cacert")
+        ->needs("--cacert", "--cert")
         ->group("Connection");
   }
   if (has(kLogsIn)) {
@@ -81,6 +101,8 @@ absl::Status Context::Parse(CLI::App& app) {
   absl::Status parsed;
   try {
     app.parse(std::vector<std::string>(own.rbegin(), own.rend()));
+    if (const CLI::Option* option = FindMisplacedToken(app))
+      parsed = UsageError("a join token does not belong in " + option->get_name());
   } catch (const CLI::ParseError& error) {
     wants_help = error.get_exit_code() == 0;
     parsed = UsageError(error.what());

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "base/advice.h"
 #include "base/mutex.h"
+#include "server/keyring/hidden_tokens.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -87,7 +88,8 @@ absl::Status PrintReport(const absl::Status& result) {
     for (const nlohmann::json& line : state.lines[list]) all.push_back(line);
   }
   if (!result.ok())
-    Report().update({{"error", std::string(result.message())}, {"advice", base::AdviceOf(result)}});
+    Report().update({{"error", keyring::WithoutJoinTokens(std::string(result.message()))},
+                     {"advice", keyring::WithoutJoinTokens(base::AdviceOf(result))}});
   return WriteAndFlush(ReserveOutput(), state.separator + ReportText(Report(), 2).substr(1) + "\n");
 }
 

@@ -50,6 +50,24 @@ absl::Status RemoveMemberNow(const Installation& installation, const Connector& 
   return absl::OkStatus();
 }
 
+constexpr char kArchiveKeysNote[] = "archive-keys";
+
+absl::Status NoteArchiveKeys(const Installation& installation) {
+  return WriteVolumeNote(installation.config, kArchiveKeysNote,
+                         installation.keyring->archive_keys.empty() ? "" : "present");
+}
+
+// A keyring without them passes for an upgraded installation's, whose archive is not encrypted.
+absl::Status CheckArchiveKeysAreKept(const Installation& installation) {
+  const Config& config = installation.config;
+  if (!installation.keyring->archive_keys.empty() ||
+      base::ReadOrEmpty(VolumeNotePath(config, kArchiveKeysNote)).empty())
+    return absl::OkStatus();
+  return Obstacle(config.keyring + " has lost its archive keys",
+                  "Put the previous Secret back. `pintle certs` of release 1.3.0 drops those keys, "
+                  "so rotate the keyring with this release.");
+}
+
 }  // namespace
 
 std::vector<std::string> OtherPodUrls(const Config& config) {
@@ -80,9 +98,11 @@ absl::Status CheckKeyringIsUnchanged(const Installation& installation) {
   // A rotation keeps the token.
   const std::string id = absl::StrCat(base::Hash64(installation.keyring->cluster_token, 0));
   const std::string noted = base::ReadOrEmpty(VolumeNotePath(config, "keyring"));
-  if (noted == id) return absl::OkStatus();
-  if (noted.empty() || !IdentityOf(config) || config.accept_data_loss)
+  if (noted == id) return CheckArchiveKeysAreKept(installation);
+  if (noted.empty() || !IdentityOf(config) || config.accept_data_loss) {
+    PINTLE_RETURN_IF_ERROR(NoteArchiveKeys(installation));
     return WriteVolumeNote(config, "keyring", id);
+  }
   return Obstacle("this volume's data was created with another keyring than " + config.keyring,
                   "Put the previous Secret back. With this one, all client certificates are "
                   "invalid, and the Kubernetes API cannot read what it has encrypted; to go on "

@@ -11,7 +11,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "net/tls/tls_policy.h"
+#include "server/archive/format/keys.h"
 #include "server/config/config.h"
+#include "server/keyring/hidden_tokens.h"
 #include "server/keyring/join_token.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
@@ -19,6 +21,7 @@
 namespace pintle::server::keyring {
 namespace {
 
+using testing::ElementsAre;
 using testing::HasSubstr;
 
 class KeyringTest : public testing::Test {
@@ -33,6 +36,14 @@ class KeyringTest : public testing::Test {
     const std::string path = folder_ + "/m1.keyring";
     std::ofstream(path) << text;
     return path;
+  }
+  // `first`, and what its file holds after each step.
+  std::vector<Keyring> StepsOfRotation(const Keyring& first) {
+    std::vector<Keyring> all = {first};
+    for (const auto step : {RotationStep::kStart, RotationStep::kSwitch, RotationStep::kFinish})
+      all.push_back(
+          ReadKeyring(Write(ToText(Rotate(all.back(), step, {}, now_)->front()))).value());
+    return all;
   }
   static std::string Read(const std::string& path) {
     std::ostringstream text;
@@ -58,21 +69,80 @@ TEST_F(KeyringTest, IsReadAsItWasWritten) {
   EXPECT_NE(read->current.kubernetes_authority.key, read->current.etcd_authority.key);
 }
 
-TEST_F(KeyringTest, StaysSharedAndKeepsItsTokensDuringARotation) {
-  const Keyring first = *MakeKeyring(now_);
+TEST_F(KeyringTest, EndsAllTokensAtTheStartAndAtTheEndOfARotation) {
+  const std::vector<Keyring> steps = StepsOfRotation(*MakeKeyring(now_));
   const net::PreSharedKey token = *ParseJoinToken(GenerateJoinToken());
-  const std::string value = SealToken(first, "key", 7, {token.secret, now_});
-  EXPECT_FALSE(UnsealToken(first, "key", 8, value).has_value());
-  EXPECT_FALSE(UnsealToken(first, "other", 7, value).has_value());
-  Keyring keyring = first;
-  for (const auto step : {RotationStep::kStart, RotationStep::kSwitch, RotationStep::kFinish}) {
-    const auto read = ReadKeyring(Write(ToText(Rotate(keyring, step, {}, now_)->front())));
-    ASSERT_TRUE(read.ok()) << read.status();
-    keyring = *read;
-    EXPECT_TRUE(keyring.is_shared());
-    EXPECT_EQ(UnsealToken(keyring, "key", 7, value).value_or(StoredToken()).secret,
-              step == RotationStep::kFinish ? "" : token.secret);
+  constexpr int kPhaseOfStep[] = {0, 1, 1, 2};
+  for (size_t made = 0; made < steps.size(); ++made) {
+    EXPECT_TRUE(steps[made].is_shared());
+    const std::string value = SealToken(steps[made], "key", 7, {token.secret, now_});
+    EXPECT_FALSE(UnsealToken(steps[made], "key", 8, value).has_value());
+    EXPECT_FALSE(UnsealToken(steps[made], "other", 7, value).has_value());
+    for (size_t used = 0; used < steps.size(); ++used) {
+      EXPECT_EQ(UnsealToken(steps[used], "key", 7, value).value_or(StoredToken()).secret,
+                kPhaseOfStep[made] == kPhaseOfStep[used] ? token.secret : "")
+          << made << " " << used;
+    }
   }
+}
+
+TEST_F(KeyringTest, TakesNoTokenThatTheOldKeysHaveSealedAsIfDuringARotation) {
+  const std::vector<Keyring> steps = StepsOfRotation(*MakeKeyring(now_));
+  const Keyring own_rotation = StepsOfRotation(steps[0])[1];
+  Keyring reversed = steps[0];
+  reversed.previous = own_rotation.next;
+  for (const Keyring& old : {own_rotation, reversed}) {
+    const std::string value = SealToken(old, "key", 7, {std::string(32, 's'), now_});
+    for (size_t used = 1; used < steps.size(); ++used)
+      EXPECT_FALSE(UnsealToken(steps[used], "key", 7, value).has_value()) << used;
+  }
+}
+
+TEST_F(KeyringTest, RotatesItsArchiveKeyAndKeepsTheOldOne) {
+  const std::vector<Keyring> steps = StepsOfRotation(*MakeKeyring(now_));
+  const auto ids = [this](const Keyring& keyring) {
+    std::vector<std::string> all;
+    const archive::Keys keys = archive::Keys::Read(Write(ToText(keyring))).value();
+    for (const archive::Keys::Key& key : keys.all) all.push_back(key.id);
+    return all;
+  };
+  ASSERT_EQ(ids(steps[0]).size(), 1U);
+  const std::string first = ids(steps[0]).front(), second = ids(steps[1]).back();
+  EXPECT_NE(first, second);
+  EXPECT_THAT(ids(steps[1]), ElementsAre(first, second));
+  EXPECT_THAT(ids(steps[2]), ElementsAre(second, first));
+  EXPECT_THAT(ids(steps[3]), ElementsAre(second, first));
+  EXPECT_FALSE(archive::Keys::Read(Write(R"({"pintle-keyring":3,"archive-keys":[]})")).ok());
+}
+
+TEST_F(KeyringTest, LeavesTheArchiveUnencryptedIfItIsFromAnEarlierRelease) {
+  Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
+  const auto key_file = [this](const Keyring& own) {
+    const std::string path = Write(ToText(own));
+    return ParseCommandLine({"--keyring=" + path, "--archive=/a", "--archive-key-file=" + path}, {})
+        .value()
+        .config.archive.key_file;
+  };
+  EXPECT_NE(key_file(keyring), "");
+  keyring.archive_keys.clear();
+  for (const Keyring& step : StepsOfRotation(keyring)) {
+    EXPECT_EQ(key_file(step), "");
+    EXPECT_TRUE(archive::Keys::Read(Write(ToText(step))).value().all.empty());
+  }
+}
+
+TEST_F(KeyringTest, HidesATokenEvenIfItIsMistyped) {
+  const std::string token = GenerateJoinToken();
+  const std::string hidden = token.substr(0, 9) + std::string(40, '*');
+  EXPECT_EQ(WithoutJoinTokens("x" + token + "," + token), "x" + hidden + "," + hidden);
+  EXPECT_EQ(WithoutJoinTokens(token.substr(1, 40)), hidden.substr(1, 40));
+  EXPECT_EQ(WithoutJoinTokens(std::string(token).replace(30, 1, "O")), hidden);
+  for (const char* plain :
+       {"", ".", "10.0.0.1", "00000000002a.db", "decade.averyverylongdomainname"})
+    EXPECT_EQ(WithoutJoinTokens(plain), plain);
+  EXPECT_TRUE(HoldsJoinToken("https://a.b/" + token + ".c"));
+  EXPECT_FALSE(HoldsJoinToken(token.substr(0, 48)));
+  EXPECT_FALSE(CheckMembers({{"m1", {"a", token.substr(0, 48)}}}).ok());
 }
 
 TEST_F(KeyringTest, ServesMembersThatJoinLater) {
