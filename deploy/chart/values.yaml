@@ -16,7 +16,7 @@ keyringSecret: ""        # your own Secret with a keyring
 keyringKey: ""           # its key; default: NAME-0.keyring. A pod that has a key POD.keyring uses that.
 tls:
   secret: ""             # instead of a keyring: a Secret with ca.crt, tls.crt and tls.key
-  issuerRef: {}          # instead of a keyring: cert-manager's issuer. Example: {kind: Issuer, name: store-ca}
+  issuerRef: {}          # instead of a keyring: cert-manager's issuer, which alone is trusted. Example: {kind: Issuer, name: store-ca}
   extraNames: []         # more host names and addresses for the certificates, such as a load balancer's
 # Plain HTTP: every pod that reaches the members can read and change all data. A password does not protect the peer port;
 # networkPolicy does.
@@ -43,18 +43,19 @@ archive:
   url: ""                # s3://BUCKET/PREFIX?endpoint=URL&region=REGION, or a directory in one of extraVolumeMounts
   retention: ""          # default: 168h
   credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; read when a pod starts
-  keySecret: ""          # with the key "key", from `openssl rand -base64 32`; without it, the archive is not encrypted
+  # By default, the keyring has the key that encrypts the archive, unless it is from release 1.3.0 or earlier. KEEP A COPY.
+  keySecret: ""          # instead: a Secret with the key "key", from `openssl rand -base64 32`, or holding another keyring
 
-restore:                 # it uses the archive's two Secrets
+restore:                 # it uses the archive's credentials and key
   automatic: false       # if all volumes are empty, restore the newest state of archive.url
   id: ""                 # a new ID replaces the cluster's data, once. Without one, only empty volumes are restored, if bootstrap is true.
   from: ""               # an archive's URL, a backup's (s3://….db), or its path in one of extraVolumeMounts; default with an ID: archive.url
   at: ""                 # for an archive: a revision or an RFC 3339 time, from `pintle archive list`
   series: ""             # if the archive holds several clusters
-  allowUnencrypted: false  # read an archive without a key, although archive.keySecret is set
+  allowUnencrypted: false  # read an unencrypted archive, although the cluster has a key
   acceptDataLoss: false  # restore although the log says that writes would be lost
 
-backup:                  # backups are not encrypted
+backup:                  # those in a bucket are encrypted with the archive's key
   schedule: ""           # example: "0 * * * *"
   keep: 24
   claim: ""              # a PersistentVolumeClaim to write to

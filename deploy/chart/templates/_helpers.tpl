@@ -50,6 +50,18 @@ app.kubernetes.io/instance: {{ include "pintle.name" (first .) | quote }}
 {{ .Values.keyringKey | default (printf "%s-0.keyring" (include "pintle.name" .)) }}
 {{- end }}
 
+{{/*
+The file with the keys of the archive and the backups. Empty: there is none.
+Only a keyring that was generated after release 1.3.0 holds such a key, so an upgraded installation keeps its archive as it is.
+*/}}
+{{- define "pintle.archiveKeyFile" -}}
+{{- $settings := .Values.settings | default dict }}
+{{- if hasKey $settings "archive-key-file" }}{{ get $settings "archive-key-file" | default "" }}
+{{- else if (.Values.archive | default dict).keySecret }}/etc/pintle-archive/key
+{{- else if include "pintle.keyringSecret" . }}{{ $settings.keyring | default "/etc/pintle/$(POD_NAME).keyring" }}
+{{- end }}
+{{- end }}
+
 {{- define "pintle.serviceAccount" -}}
 {{ (.Values.serviceAccount | default dict).name | default (printf "%s-members" (include "pintle.name" .)) }}
 {{- end }}

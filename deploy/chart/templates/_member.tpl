@@ -23,9 +23,11 @@ archive: {{ quote .url }}
 {{- if ne (toString (ternary .retention "" (hasKey . "retention"))) "" }}
 archive-retention: {{ quote .retention }}
 {{- end }}
-{{- if .keySecret }}
-archive-key-file: /etc/pintle-archive/key
 {{- end }}
+{{- end }}
+{{- if or (.Values.archive | default dict).url (.Values.settings | default dict).archive }}
+{{- with include "pintle.archiveKeyFile" . }}
+archive-key-file: {{ quote . }}
 {{- end }}
 {{- end }}
 {{- if .Values.recoverFrom }}
@@ -48,6 +50,10 @@ client-cert-optional: true
 peer-client-cert-auth: true
 peer-cert-allowed-hostname: {{ $name }}-0.{{ $domain }}
 peer-skip-client-san-verification: true
+{{- if .Values.tls.issuerRef }}
+{{- /* cert-manager writes the root of the chain to ca.crt, and the root may have other issuers. */}}
+trust-only-issuer: true
+{{- end }}
 {{- end }}
 {{- if include "pintle.keyringSecret" . }}
 keyring: /etc/pintle/$(POD_NAME).keyring
@@ -104,12 +110,14 @@ volumeMounts:
 {{- define "pintle.restoreFlags" -}}
 {{- $restore := .Values.restore }}
 {{- $flags := list }}
-{{- if $restore.allowUnencrypted }}{{ $flags = append $flags "--allow-unencrypted" }}{{ end }}
+{{- $archive := .Values.archive | default dict }}
+{{- $keyFile := include "pintle.archiveKeyFile" . }}
+{{- /* A key that the operator has not chosen says nothing about another cluster's archive. */}}
+{{- $isForeign := and $restore.from (ne $restore.from ($archive.url | default "")) (hasSuffix ".keyring" $keyFile) }}
+{{- if or $restore.allowUnencrypted $isForeign }}{{ $flags = append $flags "--allow-unencrypted" }}{{ end }}
 {{- if $restore.acceptDataLoss }}{{ $flags = append $flags "--accept-data-loss" }}{{ end }}
 {{- with $restore.at }}{{ $flags = append $flags (printf "--at=%s" (include "pintle.text" .)) }}{{ end }}
 {{- with $restore.series }}{{ $flags = append $flags (printf "--series=%s" .) }}{{ end }}
-{{- if (.Values.archive | default dict).keySecret }}
-{{- $flags = append $flags "--archive-key-file=/etc/pintle-archive/key" }}
-{{- end }}
+{{- with $keyFile }}{{ $flags = append $flags (printf "--archive-key-file=%s" .) }}{{ end }}
 {{- toJson $flags }}
 {{- end }}

@@ -76,3 +76,10 @@ resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {{ merge (dict "memory" 
     - secret: {name: {{ quote . }}}
 {{- end }}
 {{- end }}
+
+{{/* The volume for /etc/pintle-archive, likewise. */}}
+{{- define "pintle.archiveKeyVolume" -}}
+{{- with (.Values.archive | default dict).keySecret }}
+- {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}}
+{{- end }}
+{{- end }}

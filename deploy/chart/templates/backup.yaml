@@ -10,6 +10,7 @@
 {{- $command = append $command (printf "--keyring=/etc/pintle/%s-0.keyring" $name) }}
 {{- else if include "pintle.tlsSecret" . }}
 {{- $command = concat $command (list "--cacert=/etc/pintle/ca.crt" "--cert=/etc/pintle/tls.crt" "--key=/etc/pintle/tls.key") }}
+{{- if .Values.tls.issuerRef }}{{ $command = append $command "--trust-only-issuer" }}{{ end }}
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob
@@ -40,11 +41,17 @@ spec:
             {{- end }}
             env:
             - {name: TMPDIR, value: /tmp}
+            {{- with and $backup.url (include "pintle.archiveKeyFile" .) }}
+            - {name: PINTLE_ARCHIVE_KEY_FILE, value: {{ replace "$(POD_NAME)" (printf "%s-0" $name) . | quote }}}
+            {{- end }}
             {{- include "pintle.clientEnv" . | indent 12 }}
             volumeMounts:
             - {name: tmp, mountPath: /tmp}
             {{- if not .Values.insecure }}
             - {name: keyrings, mountPath: /etc/pintle, readOnly: true}
+            {{- end }}
+            {{- if (.Values.archive | default dict).keySecret }}
+            - {name: archive-key, mountPath: /etc/pintle-archive, readOnly: true}
             {{- end }}
             {{- if $backup.claim }}
             - {name: backup-claim, mountPath: /backups}
@@ -56,6 +63,7 @@ spec:
           volumes:
           - {name: tmp, emptyDir: {}}
           {{- include "pintle.tlsVolume" . | indent 10 }}
+          {{- include "pintle.archiveKeyVolume" . | indent 10 }}
           {{- with $backup.claim }}
           - {name: backup-claim, persistentVolumeClaim: {claimName: {{ quote . }}}}
           {{- else }}

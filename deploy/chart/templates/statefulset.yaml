@@ -80,9 +80,7 @@ spec:
       volumes:
       - {name: tmp, emptyDir: {}}
       {{- include "pintle.tlsVolume" . | indent 6 }}
-      {{- with (.Values.archive | default dict).keySecret }}
-      - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}}
-      {{- end }}
+      {{- include "pintle.archiveKeyVolume" . | indent 6 }}
       {{- range .Values.extraVolumes | default list }}
       - {{ toJson . }}
       {{- end }}

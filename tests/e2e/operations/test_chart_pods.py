@@ -239,12 +239,41 @@ class Restores(ChartTest):
         release.run_keyring_job()
         release.roll_out(**values)
         wait_for("the archive", lambda: pintle("archive", "export", f"--from={self.archive}", f"{self.folder}/out.db",
+                                               f"--archive-key-file={self.folder}/store-0-secret/store-0.keyring",
                                                check=False).returncode == 0)
+        self.assertIn("is encrypted", pintle("archive", "export", f"--from={self.archive}", f"{self.folder}/other.db",
+                                             check=False).stderr)
         release.lose_volumes(0)
         release.kubectl("delete", "secret", "store-keyrings")
         release.run_keyring_job()
         release.start(0)
         release.wait_for_log(0, "written with another keyring")
+
+    def test_a_keyring_from_an_earlier_release_leaves_the_archive_as_it_is(self):
+        release, values = self.release, {"replicas": 1, "archive": {"url": str(self.archive)}, "keyringSecret": "own"}
+        pintle("certs", "--shared", cwd=self.folder)
+        new = json.loads(Path(self.folder, "keyring").read_text())
+        old = {name: value for name, value in new.items() if name != "archive-keys"}
+
+        def use(keyring):
+            release.kubectl("apply", "--filename=-", stdin=json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {
+                "name": "own"}, "data": {"store-0.keyring": encoded(json.dumps(keyring))}}))
+        use(old)
+        release.roll_out(**values)
+        wait_for("the archive", lambda: pintle("archive", "export", f"--from={self.archive}", f"{self.folder}/out.db",
+                                               check=False).returncode == 0)
+
+        # A new installation restores it, and then never goes without its key.
+        release.lose_volumes(0)
+        use(new)
+        revision = json.loads(pintle("snapshot", "status", f"{self.folder}/out.db", "-w", "json").stdout)["revision"]
+        release.roll_out(**values | {"archive": {"url": f"{self.folder}/second"}},
+                         restore={"id": 1, "from": str(self.archive), "at": revision})
+        self.assertIn("put the restored data in place", release.pods[0].log())
+        release.kill(0)
+        use(old)
+        release.start(0)
+        release.wait_for_log(0, "has lost its archive keys")
 
     def test_a_volume_from_before_a_restore_joins(self):
         release = self.release

@@ -86,6 +86,28 @@ class ChartValues(unittest.TestCase):
         self.assertEqual(text.count("PINTLE_WAIT_FOR_MEMBERS"), 1)
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 
+    def test_the_archives_key_is_the_keyrings_unless_another_is_given(self):
+        values = {"archive": {"url": "/a"}, "backup": {"schedule": "@daily", "url": "s3://b/p/"},
+                  "restore": {"id": 1, "at": 5, "from": "/old"}}
+        own, secret = "/etc/pintle/$(POD_NAME).keyring", "/etc/pintle-archive/key"
+        for more, file in (({}, own), ({"keyringSecret": "own"}, own), ({"archive": {"url": "/a", "keySecret": "k"}}, secret),
+                           ({"settings": {"archive-key-file": "/k"}}, "/k")):
+            text = self.text(**values | more)
+            self.assertIn(f'ETCD_ARCHIVE_KEY_FILE\n          value: "{file}"', text)
+            self.assertIn(f'"--archive-key-file={file}"', text)
+            self.assertIn(f'PINTLE_ARCHIVE_KEY_FILE, value: "{file.replace("$(POD_NAME)", "store-0")}"', text)
+            self.assertEqual("--allow-unencrypted" in text, file == own)
+            self.assertEqual(text.count("name: archive-key,"), 4 * (file == secret))
+        self.assertNotIn("--allow-unencrypted", self.text(**values | {"restore": {"id": 1, "at": 5}}))
+        self.assertNotRegex(self.text(**values, insecure=True), "(?i)archive.key")
+
+    def test_only_the_issuer_is_trusted_but_all_of_an_own_ca_file(self):
+        backup = {"schedule": "@daily", "claim": "c"}
+        text = self.text(tls={"issuerRef": {"name": "ca"}}, backup=backup)
+        self.assertIn('ETCD_TRUST_ONLY_ISSUER\n          value: "true"', text)
+        self.assertIn('"--trust-only-issuer"', text)
+        self.assertNotRegex(self.text(tls={"secret": "own"}, backup=backup), "(?i)only.issuer")
+
     def test_a_recovery_neither_founds_nor_restores(self):
         text = self.text(recoverFrom="store-2", restore={"from": "/backup.db"})
         self.assertIn('ETCD_INITIAL_CLUSTER_STATE\n          value: "existing"', text)
