@@ -1,11 +1,12 @@
 #include "server/kube/controlplane/compactor.h"
 
-#include <algorithm>
+#include <initializer_list>
 #include <utility>
 
 #include "base/log.h"
 #include "kv/errors.h"
 #include "object/text.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/storage/stored_form.h"
 #include "server/replica/space/kubernetes_keys.h"
 
@@ -15,6 +16,8 @@ namespace {
 using replica::kCompactRevKey;
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
+// Pintle's only keys outside /registry/ (server/keyring/join_token.h).
+constexpr char kJoinTokenKeys[] = "/pintle/join-tokens/";
 
 // 0 if the key is missing. Reads no value, so that a damaged one does not stop compaction.
 int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
@@ -22,20 +25,30 @@ int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
   return found.ok() && !found->pairs.empty() ? found->pairs.front().mod_revision : 0;
 }
 
-// Whether any key is not an API server's. A failed read counts as one.
-bool HasOtherClientsKeys(const StoreView& view) {
-  const std::string zero(1, '\0');
-  const kv::KeyRange others[] = {
-      {zero, "/registry/"}, {"/registry0", kCompactRevKey}, {kCompactRevKey + zero, zero}};
-  return std::any_of(std::begin(others), std::end(others), [&](const kv::KeyRange& range) {
-    kv::RangeRequest request;
-    request.range = range;
-    request.limit = 1;
-    request.keys_only = true;
-    request.skip_count = true;
-    const absl::StatusOr<kv::RangeResult> found = view.Range(request);
+// Whether any key is outside `prefixes`, which are sorted and end with a slash, and is not
+// kCompactRevKey. A failed read counts as one.
+bool HasKeysOutside(const StoreView& view, std::initializer_list<std::string> prefixes) {
+  const auto has_keys = [&view](const std::string& from, const std::string& end) {
+    const absl::StatusOr<kv::RangeResult> found =
+        view.Range({.range = {from, end}, .limit = 1, .keys_only = true, .skip_count = true});
     return !found.ok() || !found->kvs.empty();
-  });
+  };
+  const std::string zero(1, '\0');
+  std::string from = zero;
+  for (const std::string& prefix : prefixes) {
+    if (has_keys(from, prefix)) return true;
+    from = prefix.substr(0, prefix.size() - 1) + '0';  // '0' follows '/'
+  }
+  return has_keys(from, kCompactRevKey) || has_keys(kCompactRevKey + zero, zero);
+}
+
+bool HasOtherClientsKeys(const StoreView& view) {
+  return HasKeysOutside(view, {kJoinTokenKeys, "/registry/"});
+}
+
+// No client has stored anything, whatever Pintle has for itself.
+bool IsUnusedStore(const StoreView& view) {
+  return view.revision() <= 1 || !HasKeysOutside(view, {kJoinTokenKeys, "/registry/pintle/"});
 }
 
 StoreTxn CompactionMarkerIfMissing(const StoreView& view) {
@@ -61,12 +74,12 @@ void Compactor::Run(const RoundPtr& round) {
   }
   // A member that has begun to serve has confirmed its view with a quorum.
   const StoreView view = store_.view();
-  if (view.revision() <= 1) saw_empty_store_ = true;
+  if (IsUnusedStore(view)) saw_empty_store_ = true;
   if (is_on()) MayCompact(view);  // warn now, while the operator watches the upgrade
 }
 
 StoreTxn Compactor::PlanMarker(const StoreView& view) {
-  if (view.revision() <= 1) saw_empty_store_ = true;
+  if (IsUnusedStore(view)) saw_empty_store_ = true;
   return saw_empty_store_ && api_used_ ? CompactionMarkerIfMissing(view) : StoreTxn();
 }
 
@@ -105,8 +118,9 @@ void Compactor::OnClaimed(const RoundPtr& round, int64_t target,
                           const absl::StatusOr<Committed>& outcome) {
   const bool won = outcome.ok() && outcome->succeeded;
   if (won) revision_ = claim_revision_ = outcome->revision;
-  // A store over its quota rejects the claim, and only a compaction can make it writable again.
-  const bool is_full = outcome.status() == kv::ErrNoSpace();
+  // The quota or a budget may reject the claim, and then only a compaction can make space.
+  const bool is_full =
+      !outcome.ok() && FromMember(outcome.status(), true).reason == "InsufficientStorage";
   if (!outcome.ok() && !is_full) WarnOfFailedCompaction(outcome.status());
   if ((!won && !is_full) || target == 0) return;
   store_.Compact(target, ResumeIn(round, [](const absl::Status& status) {

@@ -69,8 +69,10 @@ bool IsUnderApiServersPrefix(const StoreView& view, const std::string& key) {
 
 // A failed read counts as such keys.
 bool HasApiServersKeys(const StoreView& view) {
+  // A sign-in to the web UI may be stored under /registry/pintle/ before the members' first object.
   for (const kv::KeyRange& range :
-       {kv::KeyRange{"/registry/", "/registry0"}, kv::KeyRange{"compact_rev_key", ""}}) {
+       {kv::KeyRange{"/registry/", "/registry/pintle/"},
+        kv::KeyRange{"/registry/pintle0", "/registry0"}, kv::KeyRange{"compact_rev_key", ""}}) {
     if (!FirstKeyOfRange(view, range).value_or("unreadable").empty()) return true;
   }
   // With another --etcd-prefix, kube-apiserver writes compact_rev_key only after five minutes.

@@ -1,5 +1,6 @@
 #include "server/kube/controlplane/compactor.h"
 
+#include "server/keyring/join_token.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/unit/server/kube/harness.h"
 #include "tests/unit/watch/damaged_records.h"
@@ -98,6 +99,25 @@ TEST_F(CompactorTest, KeepsCompactingAnOlderStoreWhenOtherKeysArriveLater) {
   EXPECT_GT(compacted(), 0);
 }
 
+TEST_F(CompactorTest, TakesNoJoinTokenForAnotherClientsKey) {
+  PutKey(std::string(keyring::kJoinTokenPrefix) + "abc");
+  PutKey("/registry/older");
+  StartMember();
+  UseApi();
+  Rounds(2);
+  EXPECT_GT(compacted(), 0);
+}
+
+TEST_F(CompactorTest, TakesAStoreWithOnlyPintlesOwnKeysForNew) {
+  PutKey(std::string(keyring::kJoinTokenPrefix) + "abc");
+  PutKey("/registry/pintle/web-ui/links/1");
+  StartMember();
+  PutKey("app");
+  UseApi();
+  Rounds(2);
+  EXPECT_GT(compacted(), 0);
+}
+
 TEST_F(CompactorTest, IsOffWithAnIntervalOfZero) {
   StartMember({.interval = absl::ZeroDuration(), .is_explicit = true});
   UseApi();
@@ -132,8 +152,8 @@ TEST_P(OlderSharedStoreTest, KeepsItsHistoryUntilTheOperatorDecides) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Keys, OlderSharedStoreTest,
-                         ::testing::Values("/app", "/registry", "/registry0", "compact_rev_key2",
-                                           "\xff"));
+                         ::testing::Values("/app", "/registry", "/registry0", "/pintle/app",
+                                           "compact_rev_key2", "\xff"));
 
 }  // namespace
 }  // namespace pintle::server::kube::testing
