@@ -99,6 +99,16 @@ StoreTxn CommitAllButLast(Store& store, std::vector<StoreTxn> txns) {
   return std::move(txns.back());
 }
 
+// The operator needs a ready member to delete objects from a full store, and a later round writes
+// what is missing. A cluster that has never had its first namespace is of no use, though.
+Result<Done> OutcomeOfFailedWrite(const absl::Status& status, const StoreView& view) {
+  StatusError error = FromMember(status, true);
+  const Result<StoredPair> first = ReadPair(
+      view.WithMissingKeys(), StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
+  if (error.reason == "InsufficientStorage" && first.ok() && *first) return Done{};
+  return error;
+}
+
 }  // namespace
 
 void Bootstrap::Ensure(net::Executor& executor, Finished next) {
@@ -187,7 +197,8 @@ void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, in
       contended ? CommitAllButLast(face_.store, std::move(txns)) : Joined(std::move(txns)),
       ResumeOn(executor,
                [this, &executor, rounds, next = std::move(next)](const auto& outcome) mutable {
-                 if (!outcome.ok()) return next(FromMember(outcome.status(), true));
+                 if (!outcome.ok())
+                   return next(OutcomeOfFailedWrite(outcome.status(), face_.store.view()));
                  Make(executor, rounds - 1, std::move(next));
                }));
 }
