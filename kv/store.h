@@ -56,7 +56,8 @@ class SizeObserver {
   virtual ~SizeObserver() = default;
   // The store has this content now, and earlier calls no longer count.
   virtual void Loaded(const ReadView& view) = 0;
-  virtual void Resized(std::string_view key, int64_t added_bytes) = 0;
+  // `outdated_bytes`: what a write has turned into history, for a compaction to free.
+  virtual void Resized(std::string_view key, int64_t added_bytes, int64_t outdated_bytes) = 0;
 };
 
 class Store {

@@ -9,6 +9,7 @@
 
 namespace pintle::raft {
 
+class ProposalScreen;
 class Stamper;
 
 struct Config {
@@ -49,7 +50,8 @@ struct Config {
   // Confirmation rounds under way at once; later reads wait and share the next.
   size_t max_read_rounds = 4;
 
-  Stamper* stamper = nullptr;  // outlives the node; null: no-op entries are empty
+  Stamper* stamper = nullptr;        // outlives the node; null: no-op entries are empty
+  ProposalScreen* screen = nullptr;  // outlives the node; null: proposals are appended as they are
 };
 
 // InvalidArgument with a sentence for the operator.

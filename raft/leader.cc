@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "raft/proposal_screen.h"
 #include "raft/stamper.h"
 
 namespace pintle::raft {
@@ -73,6 +74,8 @@ ProposeResult Leader::Propose(Core& core, Payload payload) {
     if (Payload stamp = core.config.stamper->NextStamp(); stamp != nullptr)
       Append(core, EntryKind::kNoOp, std::move(stamp));
   }
+  if (ProposalScreen* const screen = core.config.screen)
+    payload = screen->Screen({core.term(), core.log.last().index + 1}, std::move(payload));
   return {ProposeOutcome::kAppended, Append(core, EntryKind::kNormal, std::move(payload))};
 }
 

@@ -32,9 +32,9 @@ struct WorkingState {
             .writer = &keys};
   }
 
-  void Resize(std::string_view key, int64_t bytes) {
+  void Resize(std::string_view key, int64_t bytes, int64_t outdated_bytes = 0) {
     size_bytes += bytes;
-    if (size_observer != nullptr) size_observer->Resized(key, bytes);
+    if (size_observer != nullptr) size_observer->Resized(key, bytes, outdated_bytes);
   }
 
   // What this member would answer is no longer what the others answer. Remembered, and returned by

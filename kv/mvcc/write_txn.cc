@@ -47,7 +47,10 @@ void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
   if (current != nullptr) current->PrefetchSuccessor();
   state_.records.ReleaseEvicted();
   EncodedKeyValue record = ShareKeyValue(pair);
-  state_.Resize(pair.key, static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size()));
+  const auto bytes = static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size());
+  const bool replaces = current != nullptr && current->live();
+  state_.Resize(pair.key, bytes,
+                (replaces ? current->AsOld().bytes_with_key() : 0) + (tombstone ? bytes : 0));
   state_.batch.PutShared(InlineRecordKey(revision, tombstone).view(), record);
   // Apply never reads a tombstone, and those of a large deletion would only flush the cache.
   if (!tombstone || changes_ <= kManyDeletions) {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "kv/errors.h"
 #include "kv/request_parser.h"
 #include "server/replica/codec/auth_codec.h"
 
@@ -26,6 +27,18 @@ absl::StatusOr<kv::Command> ParseInPlace(std::string_view body) {
   absl::StatusOr<kv::Command> command(absl::in_place, std::in_place_type<Request>);
   if (!kv::ParseRequest(body, std::get<Request>(*command)))
     command = ErrInvalidEntry(std::string(Proto().GetTypeName()));
+  return command;
+}
+
+absl::StatusOr<kv::Command> DecodePut(std::string_view body) {
+  absl::StatusOr<kv::Command> command =
+      ParseInPlace<kv::PutRequest, etcdserverpb::PutRequest>(body);
+  const auto* const put = command.ok() ? &std::get<kv::PutRequest>(*command) : nullptr;
+  if (put != nullptr && put->ignore_value && put->key.empty()) {
+    const std::string text(put->value);
+    if (text.starts_with(std::string(kv::ErrNoSpace().message())))
+      command = absl::ResourceExhaustedError(text);
+  }
   return command;
 }
 
@@ -70,7 +83,7 @@ kv::AlarmRequest ToKv(const etcdserverpb::AlarmRequest& request) {
 absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view body) {
   switch (kind) {
     case RequestKind::kPut:
-      return ParseInPlace<kv::PutRequest, etcdserverpb::PutRequest>(body);
+      return DecodePut(body);
     case RequestKind::kDeleteRange:
       return ParseInPlace<kv::DeleteRangeRequest, etcdserverpb::DeleteRangeRequest>(body);
     case RequestKind::kTxn:
@@ -94,6 +107,14 @@ absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view bod
   }
   return absl::InvalidArgumentError(
       absl::StrCat("request kind ", static_cast<int>(kind), " is not a store command"));
+}
+
+// No key is empty, so release 1.3.0 and etcd fail this put with "key not found".
+std::string EncodeRejection(const absl::Status& no_space) {
+  etcdserverpb::PutRequest put;
+  put.set_ignore_value(true);
+  put.set_value(std::string(no_space.message()));
+  return put.SerializeAsString();
 }
 
 bool IsPhysicalCompaction(std::string_view body) {

@@ -10,9 +10,11 @@ namespace {
 
 constexpr size_t kMaxWaitingReads = 100'000;
 
-raft::Config StampedConfig(const MemberOptions& options, raft::Stamper& stamper) {
+raft::Config HookedConfig(const MemberOptions& options, raft::Stamper& stamper,
+                          PrefixBudgets& budgets) {
   raft::Config config = *RaftConfigOf(options);
   config.stamper = &stamper;
+  if (!budgets.empty()) config.screen = &budgets;
   return config;
 }
 
@@ -101,12 +103,15 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                         .record = space_record_,
                         .proposer = proposer_}),
       growth_(options_->quota_bytes, store_, space_record_),
+      budgets_(options_->prefix_budgets, store_, environment.clock),
       space_sharing_({.options = *options_,
                       .store = store_,
                       .cluster = cluster_,
                       .proposals = proposals_,
                       .record = space_record_,
-                      .growth = growth_}),
+                      .early_compactor = early_compactor_,
+                      .growth = growth_,
+                      .budgets = budgets_}),
       frozen_readers_(options_->min_garbage_bytes),
       disk_space_({.options = *options_,
                    .clock = environment.clock,
@@ -371,33 +376,33 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                      .auto_compactor = auto_compactor_,
                      .early_compactor = early_compactor_,
                      .growth = growth_}),
-      driver_(
-          {.options = *options_,
-           .clock = environment.clock,
-           .random = environment.random,
-           .transport = environment.transport,
-           .counters = *counters_,
-           .store = store_,
-           .cluster = cluster_,
-           .cluster_clock = cluster_clock_,
-           .proposals = proposals_,
-           .reads = reads_,
-           .lessor = lessor_,
-           .peer_space = peer_space_,
-           .loop_mailbox = loop_mailbox_,
-           .raft_status = raft_status_,
-           .log_mailbox = log_mailbox_,
-           .apply_worker = apply_worker_,
-           .freezer = freezer_,
-           .repair = repair_,
-           .snapshot_mailbox = snapshot_mailbox_,
-           .membership = membership_,
-           .lease_expiry = lease_expiry_,
-           .space_control = space_control_,
-           .history_guard = history_guard_,
-           .housekeeping = housekeeping_},
-          std::make_unique<Replica>(StampedConfig(*options_, cluster_clock_), recovered.raft_state,
-                                    std::move(recovered.log), environment.random)),
+      driver_({.options = *options_,
+               .clock = environment.clock,
+               .random = environment.random,
+               .transport = environment.transport,
+               .counters = *counters_,
+               .store = store_,
+               .cluster = cluster_,
+               .cluster_clock = cluster_clock_,
+               .proposals = proposals_,
+               .reads = reads_,
+               .lessor = lessor_,
+               .peer_space = peer_space_,
+               .loop_mailbox = loop_mailbox_,
+               .raft_status = raft_status_,
+               .log_mailbox = log_mailbox_,
+               .apply_worker = apply_worker_,
+               .freezer = freezer_,
+               .repair = repair_,
+               .snapshot_mailbox = snapshot_mailbox_,
+               .membership = membership_,
+               .lease_expiry = lease_expiry_,
+               .space_control = space_control_,
+               .history_guard = history_guard_,
+               .housekeeping = housekeeping_},
+              std::make_unique<Replica>(HookedConfig(*options_, cluster_clock_, budgets_),
+                                        recovered.raft_state, std::move(recovered.log),
+                                        environment.random)),
       peer_dispatcher_({.options = *options_,
                         .host = environment.host,
                         .member = *this,
@@ -411,6 +416,8 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                         .integrity = integrity_,
                         .record_source = record_source_,
                         .history_guard = history_guard_,
-                        .timelines = timelines_}) {}
+                        .timelines = timelines_}) {
+  budgets_.SetNode(driver_.replica().node());
+}
 
 }  // namespace pintle::server::replica

@@ -1,10 +1,11 @@
 #include "server/replica/space/early_compactor.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <utility>
 
 #include "base/log.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/replica/early_bookmarks.h"
 #include "server/replica/space/kubernetes_keys.h"
 #include "server/replica/space_report.h"
 
@@ -12,46 +13,84 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr absl::Duration kNoteInterval = absl::Seconds(1);
-// Between two compactions, unless the store's size changes by a percent of the quota.
-constexpr absl::Duration kEarlyCompactionPause = absl::Seconds(10);
-// Each takes this share of what may be compacted, until the store is nearly full.
-constexpr int64_t kEarlyCompactionShare = 4;
+constexpr int64_t kNotesPerQuota = 1000;
+// A compaction must free this share of the space that is left, and at least that one of the quota.
+constexpr int64_t kMinGainOfRest = 8, kMinGainOfQuota = 200;
+// From here on, idle watches get a bookmark every kEarlyBookmarkInterval.
+constexpr int kAnnouncePercent = 60;
+constexpr absl::Duration kNotice = absl::Seconds(15);
+static_assert(kNotice > kEarlyBookmarkInterval, "every idle watch gets one before a compaction");
+// The announcement outlasts the dip after each compaction, or the next would wait for its notice.
+constexpr absl::Duration kAnnouncementHold = absl::Minutes(1);
 // Three of kube-apiserver's default intervals. Then its operator may have turned compaction off.
 constexpr absl::Duration kMinClaimTimeout = absl::Minutes(15);
 constexpr absl::Duration kArchiveTimeout = absl::Minutes(1);
 
 }  // namespace
 
-void EarlyCompactor::Tick(absl::Time now, bool is_leader) {
-  const int64_t quota = deps_.options.quota_bytes, used = deps_.store.size_bytes();
-  if (quota == 0 || (!notes_.empty() && now < notes_.back().time + kNoteInterval)) return;
-  const std::shared_ptr<const kv::ReadView> view = deps_.store.view();
-  TakeNotes(now, *view);
-  if (!KubernetesCompacts(now, *view) || !is_leader ||
-      used < PercentOf(quota, kCompactEarlyPercent))
-    return;
-  if (now < compacted_ + kEarlyCompactionPause &&
-      std::abs(used - compacted_at_bytes_) < PercentOf(quota, 1))
-    return;
-  const int64_t limit = Limit(now, view->revision());
-  const int64_t span = limit - std::max<int64_t>(view->compact_revision(), 1);
-  if (span <= 0) return;
-  compacted_ = now;
-  compacted_at_bytes_ = used;
-  const int64_t kept = span * (kEarlyCompactionShare - 1) / kEarlyCompactionShare;
-  etcdserverpb::CompactionRequest request;
-  request.set_revision(used < PercentOf(quota, kNearlyFullPercent) ? limit - kept : limit);
-  base::LogInfo("the store has used {}% of its quota: compacting early to revision {}",
-                100 * used / quota, request.revision());
-  // One that fails is followed by the next.
-  deps_.proposer.ProposeInternal(RequestKind::kCompaction, request.SerializeAsString(),
-                                 [](const absl::StatusOr<Applied>&) {});
+// Whatever the earlier content had counts as freed, which also voids its notes.
+void EarlyCompactor::Loaded(int64_t history_bytes) {
+  freed_bytes_ = outdated_bytes_.load();
+  Raise(outdated_bytes_, history_bytes);
 }
 
-void EarlyCompactor::TakeNotes(absl::Time now, const kv::ReadView& view) {
-  if (!notes_.empty() && view.revision() < notes_.back().revision) notes_.clear();  // a repair
-  notes_.push_back({now, view.revision()});
-  while (notes_.size() > 1 && notes_[1].time <= now - kMinHistory) notes_.pop_front();
+void EarlyCompactor::Tick(absl::Time now, bool is_leader) {
+  const int64_t quota = deps_.options.quota_bytes, used = deps_.store.size_bytes();
+  if (quota == 0 || now < next_tick_) return;
+  next_tick_ = now + kNoteInterval;
+  // The counter may include a batch that is not published yet, so a note gets the last tick's.
+  const int64_t outdated = std::exchange(ticked_outdated_bytes_, outdated_bytes_);
+  const std::shared_ptr<const kv::ReadView> view = deps_.store.view();
+  TakeNotes(now, *view, outdated);
+  const int64_t min_gain = std::max((quota - used) / kMinGainOfRest, quota / kMinGainOfQuota);
+  const bool is_near = KubernetesCompacts(now, *view) &&
+                       used >= PercentOf(quota, kAnnouncePercent) && GainOf(outdated) >= min_gain;
+  const int64_t being_freed = std::max<int64_t>(compacted_bytes_ - freed_bytes_, 0);
+  const int64_t excess = used - being_freed - PercentOf(quota, kCompactEarlyPercent);
+  if (!Announce(now, is_near) || !is_near || !is_leader || excess < 0) return;
+  const int64_t limit = Limit(now, view->revision());
+  const Note* target = nullptr;
+  for (const Note& note : notes_) {
+    if (note.time > now - kMinHistory || note.revision > limit) break;
+    const int64_t gain = GainOf(note.outdated_bytes);
+    if (gain >= min_gain) target = &note;
+    if (gain >= std::max(min_gain, excess)) break;
+  }
+  if (target != nullptr) Compact(*target, used);
+}
+
+int64_t EarlyCompactor::GainOf(int64_t outdated_bytes) const {
+  return outdated_bytes - std::max<int64_t>(freed_bytes_, compacted_bytes_);
+}
+
+bool EarlyCompactor::Announce(absl::Time now, bool is_near) {
+  if (is_near) last_near_ = now;
+  const bool is_announced = now - last_near_ < kAnnouncementHold;
+  if (!is_announced_.exchange(is_announced)) announced_since_ = now;
+  return is_announced && now - announced_since_ >= kNotice;
+}
+
+void EarlyCompactor::Compact(const Note& target, int64_t used) {
+  if (is_proposing_.exchange(true)) return;
+  base::LogInfo("the store has used {}% of its quota: compacting early to revision {}",
+                100 * used / deps_.options.quota_bytes, target.revision);
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(target.revision);
+  // One that fails is followed by the next.
+  deps_.proposer.ProposeInternal(RequestKind::kCompaction, request.SerializeAsString(),
+                                 [this](const absl::StatusOr<Applied>&) { is_proposing_ = false; });
+}
+
+void EarlyCompactor::TakeNotes(absl::Time now, const kv::ReadView& view, int64_t outdated_bytes) {
+  for (; !notes_.empty(); notes_.pop_front()) {
+    const Note& oldest = notes_.front();
+    if (oldest.revision > view.compact_revision() && GainOf(oldest.outdated_bytes) > 0) break;
+    compacted_bytes_ = std::max(compacted_bytes_, oldest.outdated_bytes);
+  }
+  const int64_t unnoted =
+      notes_.empty() ? GainOf(outdated_bytes) : outdated_bytes - notes_.back().outdated_bytes;
+  if (unnoted > deps_.options.quota_bytes / kNotesPerQuota)
+    notes_.push_back({now, view.revision(), outdated_bytes});
   const ArchiveFeed* const archive = deps_.options.archive_feed.get();
   if (archive == nullptr || archive->progress() == archive_progress_) return;
   archive_progress_ = archive->progress();
@@ -79,8 +118,7 @@ bool EarlyCompactor::KubernetesCompacts(absl::Time now, const kv::ReadView& view
 }
 
 int64_t EarlyCompactor::Limit(absl::Time now, int64_t newest) const {
-  if (notes_.front().time > now - kMinHistory) return 0;
-  const int64_t limit = std::min(notes_.front().revision, deps_.auto_compactor.Limit(newest));
+  const int64_t limit = deps_.auto_compactor.Limit(newest);
   // An archive that has stopped must not fill the store. ArchiveFeed holds its records for a while.
   if (now - archive_progressed_ >= kArchiveTimeout) return limit;
   return std::min(limit, deps_.options.archive_feed->released());

@@ -19,13 +19,14 @@ constexpr int64_t kBlockedGrowthShare = 16, kNextBlockShare = 8;
 constexpr int kMaxBlocks = 100, kMaxNamespacesOfKind = 3;
 // Beyond this, further namespaces count only for their kind. Beyond twice this, nothing new does.
 constexpr size_t kMaxGrowthRows = 20'000;
+constexpr size_t kMaxRootCandidates = 1000;
 constexpr absl::Duration kPausePerProbe = absl::Milliseconds(20);
 
 }  // namespace
 
-const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, std::string_view key) {
+const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, const KindKey& key) {
   for (const auto& block : state.blocks()) {
-    if (key.starts_with(block.prefix())) return &block;
+    if (block.prefix() == key.kind || block.prefix() == key.name_space) return &block;
   }
   return nullptr;
 }
@@ -33,6 +34,23 @@ const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, std:
 std::shared_ptr<const KubernetesRoots> GrowthMonitor::roots() const {
   const base::MutexLock lock(mutex_);
   return roots_;
+}
+
+void GrowthMonitor::AddCandidate(std::string_view root, int64_t bytes, Candidates& candidates) {
+  const auto candidate = candidates.emplace(root, 0).first;
+  candidate->second += bytes;
+  if (candidate->second <= 0 || candidates.size() > kMaxRootCandidates) candidates.erase(candidate);
+}
+
+void GrowthMonitor::Restart(Candidates candidates) {
+  const base::MutexLock lock(mutex_);
+  is_tracking_ = false;
+  candidates_ = std::move(candidates);
+}
+
+void GrowthMonitor::TrackCandidate(std::string_view root, int64_t bytes) {
+  const base::MutexLock lock(mutex_);
+  AddCandidate(root, bytes, candidates_);
 }
 
 void GrowthMonitor::Track(std::string_view key, int64_t bytes) {
@@ -46,19 +64,28 @@ void GrowthMonitor::Track(std::string_view key, int64_t bytes) {
 }
 
 void GrowthMonitor::Tick(absl::Time now) {
-  if (quota_ > 0 && now >= next_root_search_) {
-    auto roots = std::make_shared<const KubernetesRoots>(KubernetesRoots::Find(*store_.view()));
-    next_root_search_ = now + kPausePerProbe * roots->probes;
-    const int64_t used = store_.size_bytes();
-    const base::MutexLock lock(mutex_);
-    roots_ = std::move(roots);
-    has_roots_ = !roots_->prefixes.empty();
-    if (now >= next_aging_ && used < PercentOf(quota_, kBlockGrowthPercent)) {
-      next_aging_ = now + kAgingInterval;
-      Age(used);
-    }
-  }
+  if (quota_ > 0 && now >= next_root_search_) FindRoots(now);
   Review();
+  shrink_.Tick(now);
+}
+
+void GrowthMonitor::FindRoots(absl::Time now) {
+  std::set<std::string> candidates;
+  {
+    const base::MutexLock lock(mutex_);
+    for (const auto& [root, bytes] : candidates_) candidates.insert(root);
+  }
+  auto roots = std::make_shared<const KubernetesRoots>(
+      KubernetesRoots::Find(*store_.view(), std::move(candidates)));
+  next_root_search_ = now + kPausePerProbe * roots->probes;
+  const int64_t used = store_.size_bytes();
+  const base::MutexLock lock(mutex_);
+  roots_ = std::move(roots);
+  has_roots_ = !roots_->prefixes.empty();
+  if (now >= next_aging_ && used < PercentOf(quota_, kBlockGrowthPercent)) {
+    next_aging_ = now + kAgingInterval;
+    Age(used);
+  }
 }
 
 void GrowthMonitor::Age(int64_t used) {
@@ -78,31 +105,56 @@ void GrowthMonitor::Review() {
     if (begins_or_ends) growth_.clear();
     if (begins_or_ends || used >= aged_at_bytes_ + quota_ / kAgingShare) Age(used);
     aged_at_bytes_ = std::min(aged_at_bytes_, used + quota_ / kAgingShare);
-    // The next kind is judged by what it adds after this block.
-    const int64_t newest = now->blocks().empty() ? 0 : now->blocks().rbegin()->revision();
-    if (newest > std::exchange(last_block_revision_, newest))
-      std::erase_if(growth_, [&](const auto& row) { return !FindBlock(*now, row.first); });
+    if (now != followed_) FollowBlocks(now);
   }
   if (!tracks && now->blocks().empty()) return;
   const bool has_space = !tracks || used < PercentOf(quota_, kNearlyFullPercent);
   record_.Update([&](SpaceRecord::State& state) {
-    auto& blocks = *state.mutable_blocks();
-    for (auto block = blocks.begin(); block != blocks.end();) {
-      const bool ends = has_space || used < block->store_bytes() - block->growth_bytes() / 2;
-      if (ends) base::LogInfo("the store has space again: {} may grow", block->name());
-      block = ends ? blocks.erase(block) : block + 1;
-    }
+    // The growth has to follow each change of the blocks before it can justify another.
+    if (record_.Get() != now || EndBlocks(used, has_space, state)) return;
     if (tracks && used >= PercentOf(quota_, kBlockGrowthPercent)) AddBlock(used, state);
   });
+}
+
+// A kind is judged by what it adds after the newest block, and after the end of its own.
+void GrowthMonitor::FollowBlocks(const std::shared_ptr<const SpaceRecord::State>& state) {
+  const std::shared_ptr<const SpaceRecord::State> before = std::exchange(followed_, state);
+  const auto newest = [](const SpaceRecord::State& each) {
+    return each.blocks().empty() ? 0 : each.blocks().rbegin()->revision();
+  };
+  std::erase_if(growth_, [&](const auto& row) {
+    const std::optional<KindKey> key = roots_->Parse(row.first);
+    return !key || (!FindBlock(*state, *key) &&
+                    (newest(*state) > newest(*before) || FindBlock(*before, *key)));
+  });
+}
+
+bool GrowthMonitor::EndBlocks(int64_t used, bool has_space, SpaceRecord::State& state) const {
+  const std::shared_ptr<const KubernetesRoots> known = roots();
+  const auto ends = [&](const SpaceRecord::State::Block& block) {
+    if (has_space || used < std::min(block.store_bytes() - block.growth_bytes() / 2,
+                                     PercentOf(quota_, kBlockGrowthPercent)))
+      return true;
+    // Release 1.3.0 took a whole cluster below /registry/ for one kind.
+    const std::optional<KindKey> key = known->Parse(block.prefix());
+    return !key || key->is_essential();
+  };
+  auto& blocks = *state.mutable_blocks();
+  const int before = blocks.size();
+  for (auto block = blocks.begin(); block != blocks.end();) {
+    const bool has_ended = ends(*block);
+    if (has_ended) base::LogInfo("the block has ended: {} may grow again", block->name());
+    block = has_ended ? blocks.erase(block) : block + 1;
+  }
+  return blocks.size() < before;
 }
 
 void GrowthMonitor::AddBlock(int64_t used, SpaceRecord::State& state) const {
   const int64_t last = state.blocks().empty() ? 0 : state.blocks().rbegin()->store_bytes();
   if (used < last + (quota_ - last) / kNextBlockShare || state.blocks_size() >= kMaxBlocks) return;
   const base::MutexLock lock(mutex_);
-  auto [key, bytes] = Fastest([&](const KindKey& each) {
-    return !each.is_essential() && !FindBlock(state, each.name_space);
-  });
+  auto [key, bytes] =
+      Fastest([&](const KindKey& each) { return !each.is_essential() && !FindBlock(state, each); });
   if (bytes <= std::max((quota_ - used) / kBlockedGrowthShare, quota_ / kNoiseShare)) return;
   // A controller that moves from namespace to namespace would take a share of the rest in each.
   const auto is_of_kind = [kind = key.kind](const auto& each) {

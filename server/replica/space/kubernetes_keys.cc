@@ -10,7 +10,8 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr std::string_view kDefaultRoot = "/registry/";
-constexpr int kMaxRootProbes = 1000, kMaxRootSegments = 6;
+constexpr int kMaxDepthProbes = 16;
+constexpr int kMaxKeySegments = 4;        // below the root: group, resource, namespace and name
 constexpr size_t kMaxSegmentBytes = 253;  // of a group, a resource or a namespace
 constexpr std::array<std::string_view, 6> kEssentialKinds = {
     "leases/", "minions/", "masterleases/", "peerserverleases/", "ranges/", "pintle/"};
@@ -26,8 +27,38 @@ bool IsKubernetesRoot(const kv::ReadView& view, std::string_view root) {
   const auto has = [&](const char* name_space) {
     return FindKey(view, {std::string(root) + "namespaces/" + name_space, ""}).mod_revision > 0;
   };
-  if (root != kDefaultRoot) return has("default") && has("kube-system");
-  return has("default") || FindKey(view, {kCompactRevKey, ""}).mod_revision > 0;
+  return has("default") && (root == kDefaultRoot || has("kube-system"));
+}
+
+// Two ConfigMaps in a namespace that is called "namespaces" make /registry/configmaps/ look like a
+// root. But a resource's keys have at most a namespace and a name, and a cluster has longer ones.
+bool HasNamespacedKeys(const kv::ReadView& view, const std::string& root, int& probes) {
+  const auto end_of = [](std::string_view prefix) {
+    return std::string(prefix.substr(0, prefix.size() - 1)) + '0';  // '0' follows '/'
+  };
+  std::string from = root;
+  for (int i = 0; i < kMaxDepthProbes; ++i, ++probes) {
+    const std::string key = FindKey(view, {from, end_of(root)}).key;
+    if (key.empty()) break;
+    const std::string_view resource = WithNextSegment(key, root);
+    if (!resource.empty() && !WithNextSegment(key, resource).empty()) return true;
+    from = resource.empty() ? key + '\0' : end_of(resource);
+  }
+  return false;
+}
+
+std::optional<KindKey> ParseUnder(std::string_view root, std::string_view key) {
+  std::string_view kind = WithNextSegment(key, root);
+  if (kind.empty()) return std::nullopt;
+  // Custom resources are under their group, and Services and Endpoints under "services".
+  if (kind.substr(root.size()) == "services/" || kind.find('.', root.size()) != kind.npos)
+    kind = WithNextSegment(key, kind);
+  if (kind.empty()) return std::nullopt;
+  std::string_view name_space = WithNextSegment(key, kind);
+  if (name_space.empty()) name_space = kind;
+  // No name has a slash. Such a key may be of a cluster further down that is not known yet.
+  if (key.find('/', name_space.size()) != key.npos) return std::nullopt;
+  return KindKey{root, kind, name_space};
 }
 
 std::string_view BytesOfField(std::string_view message, uint32_t number) {
@@ -48,42 +79,40 @@ std::string KindKey::Text() const {
   if (const size_t slash = text.find('/'); slash != text.npos && !text.starts_with("services/"))
     text = text.substr(slash + 1) + "." + text.substr(0, slash);
   if (name_space != kind) text += " in the namespace " + between(kind, name_space);
-  return root == kDefaultRoot ? text : text + " under " + between("", root);
+  if (root == kDefaultRoot) return text;
+  return text + " under " + (root == "/" ? "/" : between("", root));
 }
 
 bool KindKey::is_essential() const {
   return std::ranges::find(kEssentialKinds, kind.substr(root.size())) != kEssentialKinds.end();
 }
 
-KubernetesRoots KubernetesRoots::Find(const kv::ReadView& view) {
+KubernetesRoots KubernetesRoots::Find(const kv::ReadView& view, std::set<std::string> candidates) {
   KubernetesRoots found;
   // The default is looked for by name, so that no number of other prefixes can hide it.
-  if (IsKubernetesRoot(view, kDefaultRoot)) found.prefixes.emplace_back(kDefaultRoot);
-  for (std::string from = "/"; found.probes < kMaxRootProbes; ++found.probes) {
-    const std::string key = FindKey(view, {from, "0"}).key;  // '0' follows '/'
-    if (key.empty()) break;
-    std::string_view root = WithNextSegment(key, "/");
-    for (int depth = 1; !root.empty() && !IsKubernetesRoot(view, root); ++depth)
-      root = depth < kMaxRootSegments ? WithNextSegment(key, root) : "";
-    if (!root.empty() && root != kDefaultRoot) found.prefixes.emplace_back(root);
-    from = root.empty() ? WithNextSegment(key, "/") : root;
-    from = from.empty() ? key + '\0' : from.substr(0, from.size() - 1) + '0';
+  candidates.emplace(kDefaultRoot);
+  for (const std::string& root : candidates) {  // each comes after those that it is below
+    ++found.probes;
+    if (!IsKubernetesRoot(view, root)) continue;
+    const bool is_ambiguous = found.Parse(root + "namespaces/default").has_value();
+    if (!is_ambiguous || HasNamespacedKeys(view, root, found.probes))
+      found.prefixes.push_back(root);
   }
-  std::ranges::sort(found.prefixes);
+  if (found.prefixes.empty() && FindKey(view, {kCompactRevKey, ""}).mod_revision > 0)
+    found.prefixes.emplace_back(kDefaultRoot);
   return found;
 }
 
+// The longest root wins.
 std::optional<KindKey> KubernetesRoots::Parse(std::string_view key) const {
-  const auto after = std::upper_bound(prefixes.begin(), prefixes.end(), key);
-  if (after == prefixes.begin() || !key.starts_with(after[-1])) return std::nullopt;
-  const std::string_view root = key.substr(0, after[-1].size());
-  std::string_view kind = WithNextSegment(key, root);
-  // Custom resources are under their group, and Services and Endpoints under "services".
-  if (kind.ends_with("/services/") || kind.find('.', root.size()) != kind.npos)
-    kind = WithNextSegment(key, kind);
-  if (kind.empty()) return std::nullopt;
-  const std::string_view name_space = WithNextSegment(key, kind);
-  return KindKey{root, kind, name_space.empty() ? kind : name_space};
+  size_t slash = key.size();
+  for (int segments = 0; segments < kMaxKeySegments && slash > 0; ++segments) {
+    slash = key.rfind('/', slash - 1);
+    if (slash == key.npos) break;
+    const std::string_view root = key.substr(0, slash + 1);
+    if (std::ranges::binary_search(prefixes, root, std::less<>())) return ParseUnder(root, key);
+  }
+  return std::nullopt;
 }
 
 FoundKey FindKey(const kv::ReadView& view, kv::KeyRange range, bool reads_value) {

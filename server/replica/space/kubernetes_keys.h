@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,9 +26,17 @@ struct KindKey {
   bool is_essential() const;
 };
 
-// The --etcd-prefix of each cluster in the store, found from one key of each top-level prefix.
+// The prefix, with its final slash, under which `key` would be the Namespace default. Empty: none.
+inline std::string_view RootOfDefaultNamespace(std::string_view key) {
+  constexpr std::string_view kSuffix = "/namespaces/default";
+  if (!key.ends_with(kSuffix) || !key.starts_with('/')) return {};
+  return key.substr(0, key.size() - kSuffix.size() + 1);
+}
+
+// The --etcd-prefix of each cluster in the store. One may be below another.
 struct KubernetesRoots {
-  static KubernetesRoots Find(const kv::ReadView& view);
+  // `candidates`: results of RootOfDefaultNamespace. It also tries "/registry/".
+  static KubernetesRoots Find(const kv::ReadView& view, std::set<std::string> candidates);
   // nullopt: it is a plain key. The result refers to `key`.
   std::optional<KindKey> Parse(std::string_view key) const;
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "kv/auth/authorize.h"
@@ -42,65 +41,33 @@ int PercentAllowedFor(const kv::ReadView& view, const kv::PutRequest& put, int64
 
 }  // namespace
 
-// The puts of both branches of a transaction count, since either may run, but each key only once.
 struct SpaceSharing::Write {
-  void Add(const kv::PutRequest& put) {
-    const kv::PutRequest*& largest = puts[put.key];
-    if (largest == nullptr || largest->value.size() < put.value.size()) largest = &put;
-  }
-  void Add(const kv::DeleteRangeRequest&) { deletes = true; }
-  void Add(const std::shared_ptr<kv::TxnRequest>& nested) { Add(*nested); }
-  void Add(const kv::TxnRequest& txn) {
-    for (const kv::TxnOps* branch : {&txn.success, &txn.failure}) {
-      for (const kv::TxnOp& op : *branch) std::visit([this](const auto& each) { Add(each); }, op);
-    }
-  }
-  void Add(const auto&) {}
-
   std::shared_ptr<const kv::ReadView> view;
-  std::shared_ptr<const KubernetesRoots> roots;  // null: the quota is far
+  std::shared_ptr<const KubernetesRoots> roots;
   std::optional<bool> is_terminating;
-  std::map<std::string_view, const kv::PutRequest*> puts{};
-  bool deletes = false;  // its puts release what the deleted object had, such as its quota
+  bool deletes;  // its puts release what the deleted object had, such as its quota
 };
-
-SpaceSharing::SpaceSharing(const Dependencies& dependencies)
-    : deps_(dependencies), budgets_(deps_.options.prefix_budgets.size()) {
-  auto budget = budgets_.begin();
-  for (const auto& [prefix, limit] : deps_.options.prefix_budgets) {
-    budget->parent = FindBudget(prefix, {budgets_.begin(), budget});
-    budget->prefix = prefix;
-    budget++->limit_bytes = limit;
-  }
-}
-
-// Whatever sorts between a prefix and a key that has it also has that prefix. So the key's longest
-// prefix is the last one before the key, or among the parents of that one.
-SpaceSharing::Budget* SpaceSharing::FindBudget(std::string_view key, std::span<Budget> among) {
-  const auto after = std::ranges::upper_bound(among, key, std::less<>(), &Budget::prefix);
-  Budget* budget = after == among.begin() ? nullptr : &after[-1];
-  while (budget != nullptr && !key.starts_with(budget->prefix)) budget = budget->parent;
-  return budget;
-}
 
 void SpaceSharing::Loaded(const kv::ReadView& view) {
   deps_.record.Load();
-  deps_.growth.Restart();
-  for (Budget& budget : budgets_) {
-    int64_t used = 0;
-    view.VisitSizes(budget.prefix, 0, [&](const kv::KeySize& size) {
-      if (size.key.starts_with(budget.prefix)) used += size.live_bytes + size.history_bytes;
-      return size.key.starts_with(budget.prefix);
-    });
-    budget.used_bytes = used;
-  }
+  deps_.budgets.Loaded(view);
+  if (deps_.options.quota_bytes == 0) return;
+  int64_t history_bytes = 0;
+  GrowthMonitor::Candidates candidates;
+  view.VisitSizes("", 0, [&](const kv::KeySize& size) {
+    history_bytes += size.history_bytes;
+    if (const std::string_view root = RootOfDefaultNamespace(size.key); !root.empty())
+      GrowthMonitor::AddCandidate(root, size.live_bytes + size.history_bytes, candidates);
+    return true;
+  });
+  deps_.early_compactor.Loaded(history_bytes);
+  deps_.growth.Restart(std::move(candidates));
 }
 
-void SpaceSharing::Resized(std::string_view key, int64_t bytes) {
-  deps_.growth.Resized(key, bytes);
-  if (budgets_.empty()) return;
-  for (Budget* each = FindBudget(key, budgets_); each != nullptr; each = each->parent)
-    each->used_bytes += bytes;
+void SpaceSharing::Resized(std::string_view key, int64_t added_bytes, int64_t outdated_bytes) {
+  deps_.early_compactor.Resized(added_bytes, outdated_bytes);
+  deps_.growth.Resized(key, added_bytes);
+  if (!deps_.budgets.empty()) deps_.budgets.Resized(key, added_bytes);
 }
 
 // Writes in flight are not counted by kind up to this size, which fits on five members at once.
@@ -114,13 +81,15 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   if (kind != RequestKind::kPut && kind != RequestKind::kTxn) return absl::OkStatus();
   const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   if (!command.ok()) return absl::OkStatus();  // apply rejects it
-  const bool has_kinds = deps_.growth.has_roots() && IsNearQuota(body.size());
-  Write write{deps_.store.view(), has_kinds ? deps_.growth.roots() : nullptr, is_terminating};
-  std::visit([&](const auto& each) { write.Add(each); }, *command);
+  const WritePuts puts(*command);
+  std::shared_ptr<const kv::ReadView> view = deps_.store.view();
+  PINTLE_RETURN_IF_ERROR(deps_.budgets.Admit(*view, puts));
+  if (!deps_.growth.has_roots() || !IsNearQuota(body.size())) return absl::OkStatus();
+  const Write write{std::move(view), deps_.growth.roots(), is_terminating, puts.has_deletion()};
   Charges charges;
   const base::MutexLock lock(mutex_);
-  for (const auto& [key, put] : write.puts) PINTLE_RETURN_IF_ERROR(Charge(write, *put, charges));
-  // A write that apply will deny must not take another tenant's budget meanwhile.
+  for (const auto& [key, put] : puts.by_key()) PINTLE_RETURN_IF_ERROR(Charge(write, put, charges));
+  // A write that apply will deny must not get another client's writes rejected meanwhile.
   const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
   if (done == nullptr || charges.empty() ||
       !Authorize(write.view->auth(), caller, *command, no_keys).ok())
@@ -136,27 +105,23 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   return absl::OkStatus();
 }
 
-absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put, Charges& charges) {
-  int64_t bytes = kv::RoomFor(put);
-  if (put.ignore_value)
-    bytes += FindKey(*write.view, {std::string(put.key), ""}, /*reads_value=*/true).value_bytes;
-  const auto add = [&](const Charges& others, const Charges::key_type& name, int64_t members) {
-    return members * (others.contains(name) ? others.at(name) : 0) + (charges[name] += bytes);
-  };
-  for (const Budget* each = FindBudget(put.key, budgets_); each != nullptr; each = each->parent) {
-    if (each->used_bytes + add(in_flight_, {each, ""}, 1) > each->limit_bytes)
-      return kv::ErrNoSpace();
-  }
-  const std::optional<KindKey> key = write.roots ? write.roots->Parse(put.key) : std::nullopt;
+absl::Status SpaceSharing::Charge(const Write& write, const WritePuts::Put& puts,
+                                  Charges& charges) {
+  const kv::PutRequest& put = *puts.largest;
+  const std::optional<KindKey> key = write.roots->Parse(put.key);
   if (!key || key->is_essential()) return absl::OkStatus();
+  const std::string kind(key->kind);
+  int64_t& bytes = charges[kind] += kv::RoomFor(put);
+  if (puts.copies_value)
+    bytes += FindKey(*write.view, {std::string(put.key), ""}, /*reads_value=*/true).value_bytes;
   const int64_t quota = deps_.options.quota_bytes, used = deps_.store.size_bytes();
   const auto members = static_cast<int64_t>(deps_.cluster.list()->members.size());
   const int64_t uncounted =
       std::clamp<int64_t>(UncountedBytes(), 0, static_cast<int64_t>(deps_.proposals.bytes()));
-  const int64_t burst =
-      members * uncounted + add(in_flight_, {nullptr, std::string(key->kind)}, members);
+  const int64_t in_flight = in_flight_.contains(kind) ? in_flight_.at(kind) : 0;
+  const int64_t burst = members * (uncounted + in_flight) + bytes;
   const std::shared_ptr<const SpaceRecord::State> state = deps_.record.Get();
-  const auto* const block = FindBlock(*state, put.key);
+  const auto* const block = FindBlock(*state, *key);
   const bool fits =
       used + burst < PercentOf(quota, kBurstPercent) || burst <= (quota - used) / kBurstShare;
   if (block == nullptr && fits) return absl::OkStatus();
@@ -174,8 +139,7 @@ absl::Status SpaceSharing::Charge(const Write& write, const kv::PutRequest& put,
 
 SpaceReport SpaceSharing::Report() const {
   SpaceReport report = deps_.growth.Report();
-  for (const Budget& budget : budgets_)
-    report.budgets[absl::CHexEscape(budget.prefix)] = {budget.used_bytes, budget.limit_bytes};
+  deps_.budgets.AddTo(report);
   return report;
 }
 

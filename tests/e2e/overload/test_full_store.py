@@ -179,6 +179,28 @@ class KubeApiserverEncrypted(KubeApiserver):
     is_encrypted, prefix = True, "/tenant"
 
 
+class DeletedDefaultObjects(unittest.TestCase):
+    CLASSES = "/apis/scheduling.k8s.io/v1/priorityclasses"
+
+    def setUp(self):
+        self.member = Member(temporary_directory(self.addCleanup), api=True)
+        self.addCleanup(self.member.stop)
+        self.member.start("--quota-backend-bytes=2000000")
+
+    def restart_without_them(self):
+        self.member.etcdctl("del", "--prefix", "/registry/priorityclasses/system-")
+        self.member.stop()
+        self.member.start("--quota-backend-bytes=2000000", wait=False)  # /health fails during an alarm
+        wait_for("/readyz", lambda: self.member.api.status("/readyz") == 200)
+
+    def test_a_member_is_ready_without_them_while_the_store_rejects_all_writes(self):
+        while self.member.etcdctl("put", "plain", "x" * 100_000, check=False).returncode == 0:
+            pass
+        wait_for("the alarm", lambda: "NOSPACE" in self.member.etcdctl("alarm", "list").stdout)
+        self.restart_without_them()
+        self.assertEqual(self.member.api.status(self.CLASSES + "/system-node-critical"), 404)
+
+
 class Budgets(unittest.TestCase):
     def setUp(self):
         self.member = Member(temporary_directory(self.addCleanup))
@@ -189,7 +211,10 @@ class Budgets(unittest.TestCase):
         for i in range(9):
             self.member.gateway.put(f"/a/{i}", "x" * 10_000)
         done = self.member.etcdctl("put", "/a/more", "x" * 10_000, check=False)
-        self.assertIn("Error: etcdserver: mvcc: database space exceeded\n", done.stderr)
+        reason = "the prefix /a/ would exceed its budget of 100000 bytes"
+        self.assertRegex(done.stderr, "Error: .*etcdserver: mvcc: database space exceeded: " + reason)
+        self.assertNotEqual(self.member.etcdctl("put", "/a/again", "x" * 10_000, check=False).returncode, 0)
+        wait_for("one warning", lambda: self.member.log().count("rejecting writes: " + reason) == 1)
         self.member.gateway.put("/b/0", "x" * 10_000)
         self.assertEqual(self.member.etcdctl("alarm", "list").stdout, "")
         self.assertRegex(pintle("status", f"--data-dir={self.member.data_dir}", check=False).stdout,

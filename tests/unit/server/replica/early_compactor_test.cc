@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "server/replica/early_bookmarks.h"
 #include "server/replica/space/kubernetes_keys.h"
 #include "tests/unit/server/replica/filling_cluster.h"
 
@@ -17,6 +18,7 @@ class EarlyCompactorTest : public FillingCluster {
     for (size_t place = 0; place < 3; ++place)
       cluster_.member(place).whole().SetApiCompacts(compacts);
   }
+  bool CompactsEarly(size_t place) { return cluster_.member(place).whole().compacts_early(); }
   void Claim() {
     ASSERT_TRUE(Put(kCompactRevKey, "0").ok());
     cluster_.RunFor(absl::Seconds(2));
@@ -37,7 +39,7 @@ class EarlyCompactorTest : public FillingCluster {
     }
   }
   bool KeepsAll() {
-    Rewrite(70);
+    Rewrite(80);
     return view()->compact_revision() < 0;
   }
 
@@ -51,6 +53,72 @@ TEST_F(EarlyCompactorTest, CompactsOnlyAsMuchAsItHasTo) {
   EXPECT_LT(view()->compact_revision(), 0);
   Rewrite(60, /*kept=*/50);
   EXPECT_LE(percent_used(), 67);
+}
+
+TEST_F(EarlyCompactorTest, KeepsHistoryThatWouldFreeLittle) {
+  Start();
+  SetApiCompacts(true);
+  FillTo(81, "live/");
+  for (int second = 0; second < 80; ++second) {
+    ASSERT_TRUE(Put("heartbeat", 10).ok());
+    cluster_.RunFor(absl::Seconds(1));
+  }
+  EXPECT_LT(view()->compact_revision(), 0);
+  EXPECT_FALSE(CompactsEarly(0));
+}
+
+TEST_F(EarlyCompactorTest, CountsDeletionsAndTheHistoryFromBeforeARestart) {
+  Start();
+  FillTo(70, "live/");
+  FillTo(80, "gone/");
+  DeleteAll("gone/");
+  ASSERT_TRUE(Put("last", 1).ok());
+  cluster_.RunFor(absl::Minutes(1));
+  RestartAll();
+  SetApiCompacts(true);
+  cluster_.RunFor(absl::Seconds(35));
+  EXPECT_EQ(percent_used(), 70);
+}
+
+TEST_F(EarlyCompactorTest, GivesIdleWatchesTimeForABookmarkOnEveryMember) {
+  Start();
+  SetApiCompacts(true);
+  Rewrite(50);
+  cluster_.RunFor(absl::Minutes(1));
+  EXPECT_FALSE(CompactsEarly(0));
+  FillTo(80, "live/");
+  cluster_.RunFor(absl::Seconds(2));
+  for (size_t place = 0; place < 3; ++place) EXPECT_TRUE(CompactsEarly(place));
+  cluster_.RunFor(kEarlyBookmarkInterval);
+  EXPECT_LT(view()->compact_revision(), 0);
+  cluster_.RunFor(kEarlyBookmarkInterval);
+  EXPECT_LE(percent_used(), 65);
+  cluster_.RunFor(absl::Minutes(1));
+  CompactAll();
+  cluster_.RunFor(absl::Minutes(1));
+  EXPECT_FALSE(CompactsEarly(0));
+}
+
+// The notes have to tell what a compaction frees without a look at the keys.
+TEST_F(EarlyCompactorTest, FreesEnoughWithEveryCompactionOfRandomWrites) {
+  Start();
+  SetApiCompacts(true);
+  FillTo(55, "live/");
+  SeededRandom random(5);
+  int compactions = 0;
+  for (int step = 0; step < 400; ++step) {
+    const std::string key = "hot/" + std::to_string(random.Below(10));
+    const int64_t compacted = view()->compact_revision(), before = size_bytes();
+    if (random.OneIn(5)) DeleteAll(key);
+    ASSERT_TRUE(Put(key, random.Below(kPercent)).ok());
+    const int64_t written = std::max(before, size_bytes());
+    cluster_.RunFor(absl::Seconds(1));
+    if (view()->compact_revision() == compacted) continue;
+    ++compactions;
+    EXPECT_GE(written - size_bytes() + int64_t{kPercent} * 5 / 4, (kQuota - written) / 8) << step;
+  }
+  EXPECT_GT(compactions, 10);
+  EXPECT_LE(percent_used(), 85);
 }
 
 TEST_F(EarlyCompactorTest, KeepsTheLastThirtySeconds) {

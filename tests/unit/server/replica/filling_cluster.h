@@ -95,7 +95,8 @@ class FillingCluster : public testing::Test {
   }
 
   std::shared_ptr<const kv::ReadView> view() { return cluster_.member(0).store().view(); }
-  int64_t percent_used() { return 100 * cluster_.member(0).store().size_bytes() / kQuota; }
+  int64_t size_bytes() { return cluster_.member(0).store().size_bytes(); }
+  int64_t percent_used() { return 100 * size_bytes() / kQuota; }
   SpaceReport report(size_t place = 0) { return cluster_.member(place).whole().space_report(); }
 
   VirtualCluster cluster_{1};

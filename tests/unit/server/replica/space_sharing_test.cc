@@ -110,6 +110,49 @@ TEST_F(KindBlockTest, KeepsTheBlockOverARestartAndLiftsItWhenThereIsSpace) {
   EXPECT_FALSE(CreateUntilRejected(kReports).ok());
 }
 
+TEST_F(KindBlockTest, LiftsTheBlockWhenTheKindHasShrunkInAStoreThatStaysFull) {
+  FillTo(78, "/registry/secrets/shop/");
+  CreateUntilRejected(kReports).IgnoreError();
+  cluster_.RunFor(absl::Seconds(1));
+  FillTo(95, "plain/");
+  RestartAll();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+  DeleteAll(kReports);
+  CompactAll();
+  EXPECT_GE(percent_used(), 87);
+  EXPECT_THAT(report().blocked, IsEmpty());
+  EXPECT_TRUE(Create(kReports).ok());
+  EXPECT_THAT(std::string(CreateUntilRejected(kReports).message()), HasSubstr(kReportsName));
+  EXPECT_LE(percent_used(), 90);
+}
+
+TEST_F(KindBlockTest, KeepsTheBlockWhenOnlyOtherKeysHaveShrunk) {
+  CreateUntilRejected(kReports).IgnoreError();
+  cluster_.RunFor(absl::Seconds(1));
+  FillTo(95, "plain/");
+  DeleteAll("plain/");
+  CompactAll();
+  EXPECT_THAT(report().blocked, ElementsAre(kReportsName));
+}
+
+TEST_F(KindBlockTest, StopsAWriterThatKeepsAPartOfWhatItAdds) {
+  FillTo(84, "plain/");
+  for (int cycle = 0; cycle < 60; ++cycle) {
+    while (Create(kReports, 300).ok() && Put(std::string(kReports) + "hot", 1500).ok()) {
+    }
+    cluster_.RunFor(absl::Seconds(1));
+    CompactAll();
+  }
+  EXPECT_LE(percent_used(), 87);
+}
+
+TEST_F(KindBlockTest, TakesNoResourceForACluster) {
+  for (const char* resource : {"/registry/leases", "/registry/configmaps"}) AddKubernetes(resource);
+  FillTo(87, "/registry/leases/kube-node-lease/");
+  CreateUntilRejected("/registry/configmaps/leases/").IgnoreError();
+  EXPECT_THAT(report().blocked, ElementsAre("configmaps in the namespace leases"));
+}
+
 TEST_F(KindBlockTest, LiftsTheBlockWhenTheQuotaIsRaisedOrRemoved) {
   CreateUntilRejected(kReports).IgnoreError();
   Start([](MemberOptions& options) { options.quota_bytes = kQuota / 10 * 11; });
@@ -189,6 +232,12 @@ TEST_F(KindBlockTest, RaisesNoAlarmForRandomWriters) {
 
 using SpaceSharingTest = FillingCluster;
 
+absl::Status OverBudget(const std::string& prefix, int bytes) {
+  return absl::ResourceExhaustedError("etcdserver: mvcc: database space exceeded: the prefix " +
+                                      prefix + " would exceed its budget of " +
+                                      std::to_string(bytes) + " bytes");
+}
+
 TEST_F(SpaceSharingTest, FindsClustersUnderOtherPrefixes) {
   Start();
   AddKubernetes("/tenants/a");
@@ -197,6 +246,33 @@ TEST_F(SpaceSharingTest, FindsClustersUnderOtherPrefixes) {
   EXPECT_THAT(report().blocked, ElementsAre("pods in the namespace shop under /tenants/b"));
   EXPECT_TRUE(Create("/tenants/a/pods/shop/").ok());
 }
+
+class EtcdPrefixTest : public FillingCluster, public testing::WithParamInterface<const char*> {};
+
+TEST_P(EtcdPrefixTest, BlocksOneResourceOfOneCluster) {
+  const std::string root = GetParam();
+  const std::vector<std::string> clusters = {root, root + "/inner", "/registry", "/z"};
+  Start();
+  for (const std::string& key : {std::string(kCompactRevKey), root + "-plain/a", root + "/a/b"})
+    ASSERT_TRUE(Put(key, 1).ok());
+  for (const std::string& each : clusters) {
+    ASSERT_TRUE(Create(each + "/leases/kube-node-lease/", 1).ok());
+    AddKubernetes(each);
+  }
+  RestartAll();
+  for (int i = 0; Create(root + "/t.example/reports/n" + std::to_string(i % 7) + "/").ok();) ++i;
+  EXPECT_THAT(report().blocked,
+              ElementsAre("reports.t.example under " + (root.empty() ? "/" : root)));
+  for (const std::string& each : clusters) {
+    EXPECT_EQ(Create(each + "/t.example/reports/n0/", 1).ok(), each != root) << each;
+    for (const char* other : {"/t.example/boxes/n0/", "/pods/n0/", "/leases/kube-node-lease/"})
+      EXPECT_TRUE(Create(each + other, 1).ok()) << each << other;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Prefixes, EtcdPrefixTest,
+                         testing::Values("", "/registry/blue", "/registry/blue.example",
+                                         "/a/b/c/d/e/f/g/h", "/tenants/services"));
 
 TEST_F(SpaceSharingTest, LeavesPlainKeysToTheQuota) {
   Start();
@@ -234,7 +310,7 @@ TEST_F(SpaceSharingTest, BlocksWithoutARecordWhileThePreviousReleaseMayReturn) {
 
 TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 10'000}, {"b/", 10'000}}; });
-  EXPECT_EQ(CreateUntilRejected("a/"), kv::ErrNoSpace());
+  EXPECT_EQ(CreateUntilRejected("a/"), OverBudget("a/", 10'000));
   EXPECT_THAT(report().budgets["a/"].first, testing::AllOf(testing::Gt(8500), testing::Le(10'000)));
   EXPECT_TRUE(Create("b/").ok());
   EXPECT_TRUE(Create("a").ok());
@@ -244,7 +320,7 @@ TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   auto& nested = *txn.add_failure()->mutable_request_txn()->add_success()->mutable_request_put();
   nested.set_key("a/nested");
   nested.set_value(std::string(2000, 'v'));
-  EXPECT_EQ(Await(Send(RequestKind::kTxn, txn, 0)), kv::ErrNoSpace());
+  EXPECT_EQ(Await(Send(RequestKind::kTxn, txn, 0)), OverBudget("a/", 10'000));
 
   etcdserverpb::TxnRequest either;
   for (etcdserverpb::RequestOp* op : {either.add_success(), either.add_failure()}) {
@@ -255,7 +331,7 @@ TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   etcdserverpb::PutRequest copy;
   copy.set_key("b/large");
   copy.set_ignore_value(true);
-  EXPECT_EQ(Await(Send(RequestKind::kPut, copy, 0)), kv::ErrNoSpace());
+  EXPECT_EQ(Await(Send(RequestKind::kPut, copy, 0)), OverBudget("b/", 10'000));
 
   DeleteAll("a/");
   EXPECT_FALSE(Create("a/", 2000).ok()) << "history counts";
@@ -263,6 +339,56 @@ TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   std::vector<Outcome> outcomes;
   for (int i = 0; i < 20; ++i) outcomes.push_back(SendPut("a/x", std::string(2000, 'v'), 1));
   EXPECT_EQ(std::ranges::count_if(outcomes, [&](const auto& each) { return Await(each).ok(); }), 4);
+}
+
+TEST_F(SpaceSharingTest, AdmitsAsMuchOfABurstThroughAllMembersAsFitsTheBudget) {
+  Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 100'000}}; });
+  for (const auto& [bytes, fitting] : {std::pair(9000, 10), {45'000, 2}, {90'000, 1}}) {
+    std::vector<Outcome> outcomes;
+    for (size_t i = 0; i < 30; ++i)
+      outcomes.push_back(SendPut("a/" + std::to_string(i), std::string(bytes, 'v'), i % 3));
+    int written = 0;
+    for (const Outcome& each : outcomes) {
+      written += Await(each).ok();
+      EXPECT_THAT(Await(each), testing::AnyOf(absl::OkStatus(), OverBudget("a/", 100'000)));
+    }
+    EXPECT_EQ(written, fitting);
+    DeleteAll("a/");
+    CompactAll();
+  }
+}
+
+// Small puts that copy a value which is still in flight.
+TEST_F(SpaceSharingTest, CountsTheCopiesOfAnUnappliedValue) {
+  Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 100'000}}; });
+  etcdserverpb::PutRequest copy;
+  copy.set_key("a/large");
+  copy.set_ignore_value(true);
+  std::vector<Outcome> outcomes = {SendPut("a/large", std::string(40'000, 'v'), 1)};
+  for (int i = 0; i < 5; ++i) outcomes.push_back(Send(RequestKind::kPut, copy, 1));
+  EXPECT_EQ(std::ranges::count_if(outcomes, [&](const auto& each) { return Await(each).ok(); }), 2);
+}
+
+TEST_F(SpaceSharingTest, KeepsBudgetsThroughLostMessagesAndChangesOfTheLeader) {
+  Start([](MemberOptions& options) { options.prefix_budgets = {{"a", 60'000}, {"ab", 20'000}}; });
+  SeededRandom random(11);
+  for (int round = 0; round < 20; ++round) {
+    const size_t leader = cluster_.RunUntilLeader();
+    for (int step = 0; step < 40; ++step) {
+      SendPut(random.OneIn(2) ? "aa" : "ab", std::string(random.Below(9000), 'v'), random.Below(3));
+      for (uint64_t left = random.Below(8); left > 0; --left) cluster_.RandomStep();
+      if (step == round) cluster_.CutOff(leader);
+    }
+    cluster_.RunFor(absl::Seconds(3));
+    cluster_.Heal();
+    cluster_.RunFor(absl::Seconds(10));
+    for (const auto& [prefix, bytes] : report().budgets) {
+      ASSERT_LE(bytes.first, bytes.second) << prefix << " in round " << round;
+      ASSERT_GT(bytes.first, 0);
+    }
+    DeleteAll("a");
+    CompactAll();
+  }
 }
 
 TEST_F(SpaceSharingTest, CountsNestedBudgetsAsAScanDoes) {
@@ -290,13 +416,18 @@ TEST_F(SpaceSharingTest, CountsNestedBudgetsAsAScanDoes) {
 }
 
 TEST(KubernetesRoots, TellsTheKindAndTheNamespace) {
-  const KubernetesRoots roots{.prefixes = {"/a.b/", "/registry/"}};
+  const KubernetesRoots roots{.prefixes = {"/a.b/", "/registry/", "/registry/blue/"}};
   const std::map<std::string, std::string> names = {
       {"/registry/pods/shop/web", "pods in the namespace shop"},
       {"/registry/clusterroles/system:a.b", "clusterroles"},
       {"/registry/services/specs/shop/web", "services/specs in the namespace shop"},
       {"/registry/t.example/boxes/one", "boxes.t.example"},
       {"/a.b/pods/\x1b/web", "pods in the namespace \\x1b under /a.b"},
+      {"/registry/blue/services/endpoints/shop/web",
+       "services/endpoints in the namespace shop under /registry/blue"},
+      {"/registry/blue/clusterroles/view", "clusterroles under /registry/blue"},
+      {"/registry/t.example/services/shop/web", "services.t.example in the namespace shop"},
+      {"/registry/green/pods/shop/web", ""},
       {"/registry/health", ""},
       {"/registry//x", ""},
       {"/registry/t.example/", ""},
