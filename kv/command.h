@@ -142,6 +142,7 @@ struct RangeResult {
   std::vector<EncodedKeyValue> kvs;
   bool more = false;
   int64_t count = 0;  // live keys in the interval at that revision; knows neither limit nor filters
+  uint64_t term = 0;  // of the ReadView that was read; 0 within a transaction
 };
 
 struct PutResult {
@@ -163,6 +164,7 @@ struct TxnResult {
   int64_t revision = 0;  // 0 in a nested one, as etcd leaves it
   bool succeeded = false;
   absl::InlinedVector<TxnOpResult, 1> responses;
+  uint64_t term = 0;  // of the ReadView that was read; 0 if the transaction was applied
 };
 
 struct CompactResult {

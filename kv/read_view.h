@@ -6,7 +6,7 @@
 // not values: values come from the cache or from the backend (which blocks for a disk read on a
 // miss). A compaction that overtakes a view makes its reads below the new compact revision fail
 // with ErrCompacted, as in etcd; a Range or ReadOnlyTxn of the newest state (revision 0) is then
-// answered from a newer view, and its `revision` says so.
+// answered from a newer view, and its `revision` and `term` say so.
 #pragma once
 
 #include <cstdint>
@@ -82,6 +82,7 @@ class ReadView {
   virtual int64_t revision() const = 0;
   virtual int64_t compact_revision() const = 0;  // -1 before the first compaction
   virtual Sequence sequence() const = 0;         // what had been applied
+  virtual uint64_t term() const = 0;             // of the entry at sequence(); 0 when none
 
   // All of etcd's Range. Errors: ErrCompacted, ErrFutureRevision, ErrResponseTooLarge.
   absl::StatusOr<RangeResult> Range(const RangeRequest& request) const {

@@ -41,7 +41,6 @@ absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter
                                              : view->ScanEvents(filter, scan));
   Missed missed{.events = {},
                 .next = history.next,
-                .revision = view->revision(),
                 .skipped_bytes = history.skipped_bytes,
                 .cut = history.cut};
   missed.events.reserve(history.events.size());
@@ -81,7 +80,7 @@ void CatchUp::List(const kv::ReadView& view, int64_t from) {
 
 absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t from,
                                            size_t max_bytes) const {
-  Missed missed{.events = {}, .next = listed_.next, .revision = view.revision()};
+  Missed missed{.events = {}, .next = listed_.next};
   size_t bytes = 0;
   size_t revision_bytes = 0;
   std::vector<EventRef> read;

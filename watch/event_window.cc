@@ -76,7 +76,7 @@ EventRef EventWindow::At(Position position) const {
 
 Missed EventWindow::Scan(const kv::ChangeFilter& filter, const kv::EventScan& scan,
                          size_t max_events) const {
-  Missed missed{.events = {}, .next = scan.from.main, .revision = revision_};
+  Missed missed{.events = {}, .next = scan.from.main};
   size_t seen = 0;
   size_t bytes = 0;
   size_t revision_bytes = 0;

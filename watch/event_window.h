@@ -21,8 +21,7 @@ using EventRef = std::shared_ptr<const kv::Event>;
 // A piece of the history, like kv::ReadView::History.
 struct Missed {
   std::vector<EventRef> events;
-  int64_t next = 0;      // first revision that is not complete; the store may not be there yet
-  int64_t revision = 0;  // the store's, at that moment
+  int64_t next = 0;  // first revision that is not complete; the store may not be there yet
   size_t skipped_bytes = 0;
   bool cut = false;  // `events` ends with a part of revision `next`
 };

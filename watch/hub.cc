@@ -1,13 +1,23 @@
 #include "watch/hub.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/fault_point.h"
+#include "base/read_mostly.h"
 #include "watch/hub_core.h"
 #include "watch/subscription.h"
 
 namespace pintle::watch {
 namespace {
+
+// Bounds the list of terms. A watch that lags by more elections shows the oldest listed term.
+constexpr size_t kMaxTermStarts = 128;
+
+struct TermStart {
+  uint64_t term = 0;
+  int64_t revision = 0;
+};
 
 class HubImpl final : public Hub {
  public:
@@ -68,6 +78,24 @@ class HubImpl final : public Hub {
 
   uint64_t resets() const override { return resets_; }
 
+  void NoteTerm(uint64_t term, int64_t revision) override {
+    terms_.Write([&](std::vector<TermStart>& terms) {
+      while (!terms.empty() && terms.back().term > term) terms.pop_back();
+      if (!terms.empty() && terms.back().term == term) return;
+      if (terms.size() == kMaxTermStarts) terms.erase(terms.begin());
+      terms.push_back({term, revision});
+    });
+  }
+
+  uint64_t TermAt(int64_t revision) const override {
+    return terms_.Read([revision](const std::vector<TermStart>& terms) -> uint64_t {
+      if (terms.empty()) return 0;
+      const auto later = std::ranges::upper_bound(terms.begin() + 1, terms.end(), revision, {},
+                                                  &TermStart::revision);
+      return (later - 1)->term;
+    });
+  }
+
   Stats stats() const override {
     return {.watches = core_->watches.load(std::memory_order_relaxed),
             .behind = core_->behind.load(std::memory_order_relaxed),
@@ -79,6 +107,7 @@ class HubImpl final : public Hub {
  private:
   const std::shared_ptr<HubCore> core_;
   std::atomic<uint64_t> resets_ = 0;
+  base::ReadMostly<std::vector<TermStart>> terms_;  // ascending
   std::vector<const kv::Event*> appended_;  // within Publish, whose lock keeps them in the window
   std::vector<HubSubscription*> touched_;   // by the revision being published; apply thread only
 };

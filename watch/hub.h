@@ -7,7 +7,8 @@
 //
 // Guarantees, per subscription: only matching keys; ascending (main, sub); each event once; a
 // revision never split over two batches unless it asks for that (LargeRevisions); no gap; and a
-// progress revision R means that nothing <= R is still to come. They hold across Reset().
+// batch's or progress revision R means that nothing <= R is still to come. They hold across
+// Reset().
 //
 // Threads: Publish() and Reset() from the apply thread. Subscribe(), Next(), … from any thread, one
 // at a time per subscription (its stream's I/O thread). `wake` is called from the apply thread (or
@@ -64,10 +65,11 @@ class LargeRevision;  // large_revision.h
 
 struct Batch {
   std::vector<Delivered> events;
-  int64_t revision = 0;    // for the header: of the events when live, the store's when catching up
-  bool more = false;       // call Next() again
-  bool compacted = false;  // the subscription has ended: its history is gone
-  bool partial = false;    // further events of the same revision follow
+  // With events: all that are wanted up to this revision have been returned, unless `partial`.
+  int64_t revision = 0;
+  bool more = false;             // call Next() again
+  bool compacted = false;        // the subscription has ended: its history is gone
+  bool partial = false;          // further events of the same revision follow
   int64_t compact_revision = 0;  // set when compacted
   absl::Status error;  // the next events are unreadable: no wake-up follows, and Next() tries again
   std::shared_ptr<const LargeRevision> large{};  // instead of events; it counts as returned
@@ -112,6 +114,13 @@ class Hub {
   // does not come again when it is published again. Apply thread. Wakes everybody.
   virtual void Reset(int64_t revision) = 0;
   virtual uint64_t resets() const = 0;  // how often that has happened; any thread
+
+  // The store has reached `term` at `revision`, and any later term no longer counts. Apply thread,
+  // before that revision's events are published.
+  virtual void NoteTerm(uint64_t term, int64_t revision) = 0;
+  // The term of the newest known state at or before `revision`, so that a watch that lags does not
+  // show old events under a new term. Without one, that of the oldest. Any thread.
+  virtual uint64_t TermAt(int64_t revision) const = 0;
 
   // `revision` (out): the store's revision at the moment of subscribing, for the "created" answer;
   // every later event is delivered.

@@ -152,7 +152,6 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
   if (kv::IsCompacted(missed.status())) return EndAsCompacted();
   if (!missed.ok()) return {.events = {}, .error = missed.status()};
   Batch batch;
-  batch.revision = missed->revision;
   const int64_t compacted = core_->views()->compact_revision();
   const size_t count =
       Deliver(missed->events, missed->cut ? missed->next : 0, compacted, max_bytes, batch);
@@ -164,6 +163,8 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
     piece_bytes_ = 0;
     for (const Delivered& each : batch.events) piece_bytes_ += MemoryOf(*each.event);
   }
+  // Not the store's revision: a client that resumed after that would miss the later pieces.
+  batch.revision = missed->next - 1;
   if (piece_bytes_ < max_bytes) piece_bytes_ *= 2;
   // The store may be at an older position than this subscription, or than its start.
   next_ = std::max(next_, missed->next);

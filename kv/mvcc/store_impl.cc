@@ -215,6 +215,7 @@ void StoreImpl::Publish(Show show) {
                              .revision = state_.revision,
                              .compact_revision = state_.compact_revision,
                              .sequence = written_.sequence,
+                             .term = written_.term,
                              .alarms = state_.alarms.list(),
                              .auth = state_.auth.state(),
                              .unknown_through = state_.unknown_through,

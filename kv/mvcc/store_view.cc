@@ -68,6 +68,7 @@ absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request, Re
   if (const absl::Status status = planner.Range(source, request, at, 0, result); !status.ok())
     return ReadFailed(status, at);
   if (!planner.complete()) unread = planner.TakePlan(shared_from_this());
+  result.term = term();
   return result;
 }
 
@@ -99,8 +100,11 @@ absl::StatusOr<TxnResult> StoreView::Plan(const TxnRequest& request, ReadLimits 
   for (int i = 0; i < kMaxOvertaken; ++i) {
     ReadPlanner planner(limits, shared_->past_counts);
     auto result = ReadTxn(view->Source(), request, planner);
-    if (result.ok() && !planner.complete()) unread = planner.TakePlan(view);
-    if (result.ok()) return result;
+    if (result.ok()) {
+      if (!planner.complete()) unread = planner.TakePlan(view);
+      result->term = view->term();
+      return result;
+    }
     if (is_last_try && absl::IsCancelled(result.status())) return ErrTxnReadsTooMuch();
     const int64_t oldest = OldestRead(request, view->content_.revision);
     const absl::Status status = view->ReadFailed(result.status(), oldest);

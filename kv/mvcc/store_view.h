@@ -90,6 +90,7 @@ class StoreView : public ReadView,
     int64_t revision = 1;
     int64_t compact_revision = -1;
     Sequence sequence;
+    uint64_t term = 0;
     std::vector<Alarm> alarms;
     std::shared_ptr<const auth::AuthState> auth;
     int64_t unknown_through = 0;
@@ -101,6 +102,7 @@ class StoreView : public ReadView,
   int64_t revision() const override { return content_.revision; }
   int64_t compact_revision() const override { return content_.compact_revision; }
   Sequence sequence() const override { return content_.sequence; }
+  uint64_t term() const override { return content_.term; }
 
   absl::StatusOr<RangeResult> Plan(const RangeRequest& request, ReadLimits limits,
                                    ReadPlanPtr& unread) const override;

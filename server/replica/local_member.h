@@ -115,7 +115,7 @@ struct MemberStatus {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;
   uint64_t leader_id = 0;  // 0: none known
-  uint64_t raft_term = 0;
+  uint64_t raft_term = 0;  // Raft's current one, which the store may not have reached
   uint64_t committed_index = 0;
   uint64_t applied_index = 0;
   bool is_leader = false;
@@ -199,11 +199,10 @@ class LocalMember {
   struct Identity {
     uint64_t cluster_id = 0;
     uint64_t member_id = 0;
-    uint64_t raft_term = 0;
   };
   virtual Identity identity() const {
     const MemberStatus now = status();
-    return {now.cluster_id, now.member_id, now.raft_term};
+    return {now.cluster_id, now.member_id};
   }
   virtual std::vector<ClusterMember> members() const = 0;  // sorted by id
   // The version, "3.6.0", that operators want to go back to (kDowngrade); empty: none.

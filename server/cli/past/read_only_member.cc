@@ -20,7 +20,9 @@ absl::Status ErrShowsThePast() {
 class ReadOnlyMember final : public replica::LocalMember {
  public:
   ReadOnlyMember(const kv::Store& store, uint64_t cluster_id, net::Executor& background)
-      : store_(store), cluster_id_(cluster_id), background_(background) {}
+      : store_(store), cluster_id_(cluster_id), background_(background) {
+    hub_->NoteTerm(store.term(), store.view()->revision());
+  }
 
   replica::MemberState state() const override { return replica::MemberState::kServing; }
   bool Serves(replica::Access) const override { return true; }
@@ -43,7 +45,7 @@ class ReadOnlyMember final : public replica::LocalMember {
     return {.cluster_id = cluster_id_,
             .member_id = kId,
             .leader_id = kId,
-            .raft_term = 1,
+            .raft_term = view()->term(),
             .is_leader = true,
             .db_size_bytes = store_.size_bytes()};
   }

@@ -101,25 +101,22 @@ class Login : public std::enable_shared_from_this<Login> {
       if (++tries_ == kMostTries) return call_->Finish(kv::auth::ErrAuthOldRevision());
       return Begin();
     }
+    response_ = WithHeader<etcdserverpb::AuthenticateResponse>(service_->member, applied);
     const Jwt* jwt = service_->options.auth.jwt.get();
-    if (jwt == nullptr) {
-      return Answer(applied.revision, absl::StrCat(prefix_, ".", applied.raft_index));
-    }
-    const bool taken = service_->passwords->Do(
-        call_->executor(), [self = shared_from_this(), jwt, revision = applied.revision] {
-          auto token = jwt->Issue(self->name_, self->checked_revision_, absl::Now());
-          OnCallThread(self->call_, [self, revision, token = std::move(token)] {
-            if (!token.ok()) return self->call_->Finish(token.status());
-            self->Answer(revision, *token);
-          });
-        });
+    if (jwt == nullptr) return Answer(absl::StrCat(prefix_, ".", applied.raft_index));
+    const bool taken = service_->passwords->Do(call_->executor(), [self = shared_from_this(), jwt] {
+      auto token = jwt->Issue(self->name_, self->checked_revision_, absl::Now());
+      OnCallThread(self->call_, [self, token = std::move(token)] {
+        if (!token.ok()) return self->call_->Finish(token.status());
+        self->Answer(*token);
+      });
+    });
     if (!taken) call_->Finish(replica::ErrTooManyRequests());
   }
 
-  void Answer(int64_t revision, std::string token) {
-    auto response = WithHeader<etcdserverpb::AuthenticateResponse>(service_->member, revision);
-    response.set_token(std::move(token));
-    call_->Reply(response.SerializeAsString());
+  void Answer(std::string token) {
+    response_.set_token(std::move(token));
+    call_->Reply(response_.SerializeAsString());
   }
 
   const ServicePtr service_;
@@ -127,6 +124,7 @@ class Login : public std::enable_shared_from_this<Login> {
   const std::string name_;
   const std::string password_;
   std::string prefix_;
+  etcdserverpb::AuthenticateResponse response_;
   uint64_t checked_revision_ = 0;
   int tries_ = 0;
 };

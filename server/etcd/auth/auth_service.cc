@@ -28,7 +28,7 @@ const std::string kAuthPrefix = "/etcdserverpb.Auth/";
 void Change(const ServicePtr& service, RequestKind kind, std::string bytes, const CallPtr& call) {
   ProposeThen(*service, kind, std::move(bytes), call,
               [service, call](const replica::Applied& applied, const auto&) {
-                call->Reply(EncodeHeaderOnly(FactsOf(service->member), applied.revision));
+                call->Reply(EncodeHeaderOnly(service->member, applied));
               });
 }
 
@@ -86,7 +86,7 @@ template <typename Response, typename Fill>
 void Show(const ServicePtr& service, const CallPtr& call, Fill fill) {
   ReadAs(*service, /*serializable=*/false, call,
          [service, call, fill = std::move(fill)](const kv::ReadView& view, const Caller& caller) {
-           auto response = WithHeader<Response>(service->member, view.revision());
+           auto response = WithHeader<Response>(service->member, view);
            if (absl::Status refused = fill(view.auth(), caller, response); !refused.ok()) {
              return call->Finish(refused);
            }

@@ -32,8 +32,8 @@ void Fill(etcdserverpb::Member& out, const ClusterMember& member) {
 
 // Answers of this service carry no revision.
 template <typename Response>
-Response ResponseWith(const replica::LocalMember& member, const Members& members) {
-  auto response = WithHeader<Response>(member, /*revision=*/0);
+Response ResponseWith(const replica::LocalMember& member, uint64_t term, const Members& members) {
+  auto response = WithHeader<Response>(member, term, /*revision=*/0);
   for (const ClusterMember& each : members) Fill(*response.add_members(), each);
   return response;
 }
@@ -42,7 +42,8 @@ void MemberList(const ServicePtr& service, const etcdserverpb::MemberListRequest
                 std::string, CallPtr call) {
   const auto reply = [service, call] {
     const replica::LocalMember& member = service->member;
-    call->Reply(ResponseWith<etcdserverpb::MemberListResponse>(member, member.members())
+    const uint64_t term = member.view()->term();  // first, so that the list is no older
+    call->Reply(ResponseWith<etcdserverpb::MemberListResponse>(member, term, member.members())
                     .SerializeAsString());
   };
   if (!request.linearizable()) return reply();
@@ -73,7 +74,8 @@ void Change(const ServicePtr& service, MemberChange change, CallPtr call) {
             }
             return call->Finish(members.status());
           }
-          auto response = ResponseWith<Response>(service->member, *members);
+          auto response =
+              ResponseWith<Response>(service->member, service->member.view()->term(), *members);
           if (kind == MemberChange::Kind::kPromote && service->member.status().is_leader) {
             service->counters->promotions.Add();
           }

@@ -51,8 +51,8 @@ absl::Status CheckTarget(const Service& service, std::string_view target) {
 }
 
 void Answer(const Service& service, net::GrpcCall& call) {
-  auto response = WithHeader<etcdserverpb::DowngradeResponse>(service.member,
-                                                              service.member.view()->revision());
+  auto response =
+      WithHeader<etcdserverpb::DowngradeResponse>(service.member, *service.member.view());
   response.set_version(ClusterVersion(service));
   call.Reply(response.SerializeAsString());
 }

@@ -31,12 +31,8 @@ bool IsLearner(const replica::LocalMember& member, uint64_t id) {
 void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::string,
             CallPtr call) {
   const replica::MemberStatus status = service->member.status();
-  etcdserverpb::StatusResponse response;
-  response.mutable_header()->set_cluster_id(status.cluster_id);
-  response.mutable_header()->set_member_id(status.member_id);
-  response.mutable_header()->set_raft_term(status.raft_term);
   const std::shared_ptr<const kv::ReadView> view = service->member.view();
-  response.mutable_header()->set_revision(view->revision());
+  auto response = WithHeader<etcdserverpb::StatusResponse>(service->member, *view);
   response.set_version(service->options.version);
   response.set_storageversion(ClusterVersion(*service));
   // Never zero, as in etcd: JSON would omit it, and scripts divide by it.
@@ -47,7 +43,7 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   response.set_dbsizequota(service->options.quota_backend_bytes);
   response.set_leader(status.leader_id);
   response.set_raftindex(status.committed_index);
-  response.set_raftterm(status.raft_term);
+  response.set_raftterm(view->term());  // as in etcd, not Raft's current term
   response.set_raftappliedindex(status.applied_index);
   response.set_islearner(IsLearner(service->member, status.member_id));
   const std::string target = service->member.downgrade_target();
@@ -62,9 +58,10 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   call->Reply(response.SerializeAsString());
 }
 
-void ReplyAlarms(const Service& service, net::GrpcCall& call, int64_t revision,
+// `state` is a ReadView, or what was applied.
+void ReplyAlarms(const Service& service, net::GrpcCall& call, const auto& state,
                  const std::vector<kv::Alarm>& alarms) {
-  auto response = WithHeader<etcdserverpb::AlarmResponse>(service.member, revision);
+  auto response = WithHeader<etcdserverpb::AlarmResponse>(service.member, state);
   for (const kv::Alarm& alarm : alarms) {
     etcdserverpb::AlarmMember& out = *response.add_alarms();
     out.set_memberid(alarm.member_id);
@@ -81,7 +78,7 @@ void ListAlarms(const ServicePtr& service, etcdserverpb::AlarmType type, const C
         return static_cast<int>(alarm.type) != static_cast<int>(type);
       });
     }
-    ReplyAlarms(*service, *call, view.revision(), alarms);
+    ReplyAlarms(*service, *call, view, alarms);
   });
 }
 
@@ -102,7 +99,7 @@ void Alarm(const ServicePtr& service, const etcdserverpb::AlarmRequest& request,
   ProposeThen(*service, replica::RequestKind::kAlarm, chosen.SerializeAsString(), call,
               [service, call](const replica::Applied& applied, const auto&) {
                 const auto& result = std::get<kv::AlarmResult>(applied.result);
-                ReplyAlarms(*service, *call, result.revision, result.alarms);
+                ReplyAlarms(*service, *call, applied, result.alarms);
               });
 }
 
@@ -118,11 +115,16 @@ void Defragment(const ServicePtr& service, const etcdserverpb::DefragmentRequest
 
 using HashAnswer = replica::LocalMember::KvHashAnswer;
 
+template <typename Response>
+Response WithHashHeader(replica::LocalMember& member, const HashAnswer& answer) {
+  return WithHeader<Response>(member, member.hub().TermAt(answer.revision), answer.revision);
+}
+
 void Hash(const ServicePtr& service, const etcdserverpb::HashRequest&, std::string, CallPtr call) {
   service->member.HashAll([service, call](absl::StatusOr<HashAnswer> answer) {
     OnCallThread(call, [service, call, answer = std::move(answer)] {
       if (!answer.ok()) return call->Finish(answer.status());
-      auto response = WithHeader<etcdserverpb::HashResponse>(service->member, answer->revision);
+      auto response = WithHashHeader<etcdserverpb::HashResponse>(service->member, *answer);
       response.set_hash(answer->hash);
       call->Reply(response.SerializeAsString());
     });
@@ -134,7 +136,7 @@ void HashKv(const ServicePtr& service, const etcdserverpb::HashKVRequest& reques
   service->member.HashKv(request.revision(), [service, call](absl::StatusOr<HashAnswer> answer) {
     OnCallThread(call, [service, call, answer = std::move(answer)] {
       if (!answer.ok()) return call->Finish(answer.status());
-      auto response = WithHeader<etcdserverpb::HashKVResponse>(service->member, answer->revision);
+      auto response = WithHashHeader<etcdserverpb::HashKVResponse>(service->member, *answer);
       response.set_hash(answer->hash);
       response.set_compact_revision(answer->compact_revision);
       response.set_hash_revision(answer->hash_revision);

@@ -84,7 +84,7 @@ class LargeRead final : public PlannedRead {
     const auto begun = std::chrono::steady_clock::now();
     if (plan != nullptr) PINTLE_RETURN_IF_ERROR(plan->Read(&*result_));
     CountRead(service(), result_, took_ + ElapsedSince(begun));
-    AppendResponse(FactsOf(service().member), *result_, response_);
+    AppendResponse(FactsOf(service().member, result_->term), *result_, response_);
     DropResult();
     return absl::OkStatus();
   }
@@ -106,8 +106,8 @@ class LargeRead final : public PlannedRead {
 template <typename Result>
 class WriteResponse final : public PlannedRead {
  public:
-  WriteResponse(const Service& service, CallPtr call, Result result)
-      : PlannedRead(service, std::move(call)), result_(std::move(result)) {}
+  WriteResponse(const Service& service, CallPtr call, uint64_t term, Result result)
+      : PlannedRead(service, std::move(call)), term_(term), result_(std::move(result)) {}
 
  private:
   absl::Status Plan(const kv::ReadView&, kv::ReadLimits, kv::ReadPlanPtr&) override {
@@ -121,7 +121,7 @@ class WriteResponse final : public PlannedRead {
   }
 
   void Encode() {
-    AppendResponse(FactsOf(service().member), result_, response_);
+    AppendResponse(FactsOf(service().member, term_), result_, response_);
     DropResult();
   }
 
@@ -139,6 +139,7 @@ class WriteResponse final : public PlannedRead {
     call().Reply(std::move(response_));
   }
 
+  const uint64_t term_;
   Result result_;
   std::string response_;
 };
@@ -165,7 +166,8 @@ class KvRead {
     CountRead(*service_, result, absl::FromChrono(took));
     call_->trace().spent[net::GrpcTrace::kRead] += took;
     ResponseBuffer response;
-    if (result.ok()) AppendResponse(FactsOf(service_->member), *result, response.text);
+    if (result.ok())
+      AppendResponse(FactsOf(service_->member, result->term), *result, response.text);
     RespondToRead(*service_, *call_, caller, result.status(), response.text);
   }
 
@@ -201,12 +203,13 @@ void ProposeAndReply(const Service& service, RequestKind kind, std::string_view 
   UseApplied reply = [&service](const replica::Applied& applied, const CallPtr& called) {
     const auto& result = std::get<Result>(applied.result);
     if (applied.unread != nullptr) {
-      const auto read = std::make_shared<WriteResponse<Result>>(service, called, result);
+      const auto read =
+          std::make_shared<WriteResponse<Result>>(service, called, applied.raft_term, result);
       read->StopWithCall();
       return read->ContinueWrite(applied.unread);
     }
     ResponseBuffer response;
-    AppendResponse(FactsOf(service.member), result, response.text);
+    AppendResponse(FactsOf(service.member, applied.raft_term), result, response.text);
     called->Reply(std::move(response.text));
   };
   ProposeThen(service, kind, bytes, std::move(call), std::move(reply));
@@ -288,8 +291,7 @@ void Compact(const ServicePtr& service, const etcdserverpb::CompactionRequest&, 
              CallPtr call) {
   ProposeThen(*service, RequestKind::kCompaction, std::move(bytes), call,
               [service, call](const replica::Applied& applied, const auto&) {
-                call->Reply(EncodeHeaderOnly(FactsOf(service->member),
-                                             std::get<kv::CompactResult>(applied.result).revision));
+                call->Reply(EncodeHeaderOnly(service->member, applied));
               });
 }
 

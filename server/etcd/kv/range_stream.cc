@@ -145,6 +145,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     if (!std::exchange(request_.skip_count, true)) {
       count_ = result.count;
       header_revision_ = result.revision;
+      header_term_ = result.term;
       if (request_.revision <= 0) request_.revision = result.revision;
     }
     const auto keys = static_cast<int64_t>(result.kvs.size());
@@ -155,7 +156,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
       result.revision = header_revision_;
       result.count = count_;
       result.more = !request_.count_only && count_ > sent_;
-      AppendResponse(FactsOf(service_->member), result, piece);
+      AppendResponse(FactsOf(service_->member, header_term_), result, piece);
     } else {
       for (const auto& pair : result.kvs) base::AppendMessageField(piece, 2, *pair);
       const size_t wanted_bytes = service_->options.max_request_bytes;
@@ -201,6 +202,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
   bool asked_ = false;
   kv::RangeRequest request_;  // of what has not been sent yet
   int64_t header_revision_ = 0;
+  uint64_t header_term_ = 0;
   int64_t count_ = 0;
   int64_t sent_ = 0;
   int64_t keys_ = 0;  // in the next piece

@@ -112,9 +112,9 @@ void PutResponse(const HeaderFacts& facts, const Result& result, std::string& ou
 
 }  // namespace
 
-HeaderFacts FactsOf(const replica::LocalMember& member) {
+HeaderFacts FactsOf(const replica::LocalMember& member, uint64_t term) {
   const replica::LocalMember::Identity now = member.identity();
-  return {.cluster_id = now.cluster_id, .member_id = now.member_id, .raft_term = now.raft_term};
+  return {.cluster_id = now.cluster_id, .member_id = now.member_id, .raft_term = term};
 }
 
 std::string EncodeHeader(const HeaderFacts& facts, int64_t revision) {
@@ -145,9 +145,10 @@ void AppendResponse(const HeaderFacts& facts, const kv::TxnResult& result, std::
   PutResponse(facts, result, out);
 }
 
-std::string EncodeHeaderOnly(const HeaderFacts& facts, int64_t revision) {
+std::string EncodeHeaderOnly(const replica::LocalMember& member, const replica::Applied& applied) {
   std::string out;
-  AppendMessageField(out, kHeaderField, EncodeHeader(facts, revision));
+  AppendMessageField(out, kHeaderField,
+                     EncodeHeader(FactsOf(member, applied.raft_term), applied.revision));
   return out;
 }
 

@@ -19,18 +19,30 @@ struct HeaderFacts {
   uint64_t raft_term = 0;
 };
 
-HeaderFacts FactsOf(const replica::LocalMember& member);
+// `term` is that of the state that the response describes, and never Raft's current one: clients
+// such as Patroni recognize a member that is behind by it.
+HeaderFacts FactsOf(const replica::LocalMember& member, uint64_t term);
 
 // For the answers that are built as Protobuf objects after all: one with only its header set.
 template <typename Response>
-Response WithHeader(const replica::LocalMember& member, int64_t revision) {
-  const HeaderFacts facts = FactsOf(member);
+Response WithHeader(const replica::LocalMember& member, uint64_t term, int64_t revision) {
+  const HeaderFacts facts = FactsOf(member, term);
   Response response;
   response.mutable_header()->set_cluster_id(facts.cluster_id);
   response.mutable_header()->set_member_id(facts.member_id);
   response.mutable_header()->set_raft_term(facts.raft_term);
   response.mutable_header()->set_revision(revision);
   return response;
+}
+
+template <typename Response>
+Response WithHeader(const replica::LocalMember& member, const kv::ReadView& view) {
+  return WithHeader<Response>(member, view.term(), view.revision());
+}
+
+template <typename Response>
+Response WithHeader(const replica::LocalMember& member, const replica::Applied& applied) {
+  return WithHeader<Response>(member, applied.raft_term, applied.revision);
 }
 
 // A ResponseHeader message, without tag.
@@ -44,7 +56,7 @@ void AppendResponse(const HeaderFacts& facts, const kv::DeleteRangeResult& resul
                     std::string& out);
 void AppendResponse(const HeaderFacts& facts, const kv::TxnResult& result, std::string& out);
 // Any answer that is nothing but its header (Compact, LeaseRevoke).
-std::string EncodeHeaderOnly(const HeaderFacts& facts, int64_t revision);
+std::string EncodeHeaderOnly(const replica::LocalMember& member, const replica::Applied& applied);
 
 // Lends this thread's buffer for one response, so that a small one needs no allocation.
 class ResponseBuffer {

@@ -89,7 +89,8 @@ class KeepAlives : public std::enable_shared_from_this<KeepAlives> {
 
   void Renew() {
     // Before the renewal: the answer must not look newer than a revoke that comes after it.
-    header_ = EncodeHeader(FactsOf(service_->member), service_->member.view()->revision());
+    const auto view = service_->member.view();
+    header_ = EncodeHeader(FactsOf(service_->member, view->term()), view->revision());
     service_->member.RenewLeases(batch_, [self = shared_from_this(),
                                           call = call_](absl::StatusOr<std::vector<int64_t>> ttls) {
       OnCallThread(call, [self, ttls = std::move(ttls)] { self->Answer(ttls); });

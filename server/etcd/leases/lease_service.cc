@@ -42,7 +42,7 @@ void Grant(const ServicePtr& service, const etcdserverpb::LeaseGrantRequest& req
               [service, call](const replica::Applied& applied, const auto&) {
                 const auto& result = std::get<kv::LeaseResult>(applied.result);
                 auto response =
-                    WithHeader<etcdserverpb::LeaseGrantResponse>(service->member, result.revision);
+                    WithHeader<etcdserverpb::LeaseGrantResponse>(service->member, applied);
                 response.set_id(result.id.value());
                 response.set_ttl(result.ttl_seconds);
                 call->Reply(response.SerializeAsString());
@@ -53,8 +53,7 @@ void Revoke(const ServicePtr& service, const etcdserverpb::LeaseRevokeRequest&, 
             CallPtr call) {
   ProposeThen(*service, RequestKind::kLeaseRevoke, std::move(bytes), call,
               [service, call](const replica::Applied& applied, const auto&) {
-                call->Reply(EncodeHeaderOnly(FactsOf(service->member),
-                                             std::get<kv::LeaseResult>(applied.result).revision));
+                call->Reply(EncodeHeaderOnly(service->member, applied));
               });
 }
 
@@ -72,8 +71,7 @@ absl::Status CheckLeaseKeys(const kv::ReadView& view, const Caller& caller, kv::
 void ReplyTimeToLive(const Service& service, net::GrpcCall& call, kv::LeaseId id,
                      const replica::LocalMember::LeaseTime& time, const kv::ReadView& view,
                      bool keys) {
-  auto response =
-      WithHeader<etcdserverpb::LeaseTimeToLiveResponse>(service.member, view.revision());
+  auto response = WithHeader<etcdserverpb::LeaseTimeToLiveResponse>(service.member, view);
   response.set_id(id.value());
   response.set_ttl(time.ttl_seconds);
   response.set_grantedttl(time.granted_ttl_seconds);
@@ -113,8 +111,7 @@ void Leases(const ServicePtr& service, const etcdserverpb::LeaseLeasesRequest&, 
   ReadAs(*service, /*serializable=*/true, call,
          [service, call](const kv::ReadView& view, const Caller& caller) {
            absl::Status refused = view.auth().CheckUser(caller);
-           auto response =
-               WithHeader<etcdserverpb::LeaseLeasesResponse>(service->member, view.revision());
+           auto response = WithHeader<etcdserverpb::LeaseLeasesResponse>(service->member, view);
            for (const kv::LeaseId id : service->member.leases()) {
              if (view.auth().enabled() && refused.ok())
                refused.Update(CheckLeaseKeys(view, caller, id));

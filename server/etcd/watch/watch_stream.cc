@@ -275,9 +275,15 @@ void WatchStream::Forget(Feeds::iterator feed) {
   feeds_.erase(feed);
 }
 
+HeaderFacts WatchStream::FactsAt(int64_t revision) {
+  term_floor_ = std::max(term_floor_, service_->member.hub().TermAt(revision));
+  return FactsOf(service_->member, term_floor_);
+}
+
 void WatchStream::SendControl(int64_t revision, const WatchControl& control) {
   const absl::Time begun = base::MonotonicNow();
-  call_->Send(EncodeWatchControl(FactsOf(service_->member), revision, control));
+  call_->Send(
+      EncodeWatchControl(FactsAt(revision > 0 ? revision : StoreRevision()), revision, control));
   service_->counters->watch_turns.controls.Observe(base::MonotonicNow() - begun);
 }
 
@@ -337,19 +343,21 @@ bool WatchStream::PumpOne(int64_t feed_id, Feed& feed) {
       behind_.push_back(feed_id);
       return false;
     }
-    feed.sending = {
-        Pull(*service_, *feed.subscription, feed.wanted.fragment, call_->HasRoom(kBatchBytes))};
+    feed.sending = {Pull(*service_, *feed.subscription, feed.wanted.fragment,
+                         call_->HasRoom(kBatchBytes), term_floor_)};
   }
   return Send(feed_id, feed);
 }
 
 EventMessages WatchStream::Pull(const Service& service, watch::Subscription& subscription,
-                                bool fragment, bool has_room) {
+                                bool fragment, bool has_room, uint64_t term_floor) {
   const absl::Time begun = base::MonotonicNow();
   const size_t fragment_bytes =
       fragment ? service.options.max_request_bytes + kMessageAllowance : 0;
   const size_t max_bytes = has_room ? kBatchBytes : watch::kStrictBatchBytes;
-  EventMessages pulled(FactsOf(service.member), subscription.Next(max_bytes), fragment_bytes);
+  watch::Batch batch = subscription.Next(max_bytes);
+  const uint64_t term = std::max(term_floor, service.member.hub().TermAt(batch.revision));
+  EventMessages pulled(FactsOf(service.member, term), std::move(batch), fragment_bytes);
   if (pulled.count() == 0) return pulled;
   const absl::Duration took = base::MonotonicNow() - begun;
   service.counters->watch_turns.events.Observe(took);
@@ -369,9 +377,7 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
     return false;
   }
   feed.failed_reads = 0;
-  if (!batch.events.empty()) {
-    progress_floor_ = std::max(progress_floor_, batch.events.back().event->revision.main);
-  }
+  if (!batch.events.empty()) progress_floor_ = std::max(progress_floor_, batch.revision);
   auto next = feed.watches.lower_bound(next_id);
   if (batch.large != nullptr && next != feed.watches.end()) {
     BeginLarge(feed_id, batch, *next);
@@ -419,7 +425,7 @@ void WatchStream::BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t
   feed.retry_timer.reset();
   large_ = std::make_unique<Large>();
   large_->feed = feed_id;
-  large_->response = std::make_shared<LargeResponse>(FactsOf(service_->member), batch, watch_id,
+  large_->response = std::make_shared<LargeResponse>(FactsAt(batch.revision), batch, watch_id,
                                                      feed.wanted.fragment);
   progress_floor_ = std::max(progress_floor_, batch.large->revision());
   watches_.at(watch_id).quiet = false;
@@ -485,8 +491,8 @@ void WatchStream::ReadForNext() {
     const auto read = [service = service_, weak = weak_from_this(), call = call_, id,
                        permit = has_room ? permits : nullptr,
                        subscription = it->second.subscription,
-                       fragment = it->second.wanted.fragment] {
-      EventMessages pulled = Pull(*service, *subscription, fragment, permit != nullptr);
+                       fragment = it->second.wanted.fragment, term_floor = term_floor_] {
+      EventMessages pulled = Pull(*service, *subscription, fragment, permit != nullptr, term_floor);
       call->executor().Post([weak, id, permit, pulled = std::move(pulled)]() mutable {
         if (const auto self = weak.lock()) self->HasRead(id, std::move(pulled));
       });
@@ -517,13 +523,12 @@ void WatchStream::End(int64_t feed_id, const watch::Batch& last) {
   const std::string reason(last.error.message());
   const WatchControl control{
       .canceled = true, .compact_revision = last.compact_revision, .cancel_reason = reason};
-  // As etcd: a compacted watch is told the compact revision and no revision in the header.
-  const int64_t revision = last.compacted ? 0 : StoreRevision();
   const auto feed = feeds_.find(feed_id);
   for (const int64_t id : feed->second.watches) {
     WatchControl own = control;
     own.watch_id = id;
-    SendControl(revision, own);
+    // The watch has missed events, so the header has no revision, as after a compaction in etcd.
+    SendControl(/*revision=*/0, own);
     watches_.erase(id);
   }
   CountWatches();

@@ -126,7 +126,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void PostPump();
   bool PumpOne(int64_t feed_id, Feed& feed);  // true: there is more
   static EventMessages Pull(const Service& service, watch::Subscription& subscription,
-                            bool fragment, bool has_room);
+                            bool fragment, bool has_room, uint64_t term_floor);
   bool Send(int64_t feed_id, Feed& feed);  // true: there is more; the feed may have ended
   // False: the failure is final.
   bool RetryLater(int64_t feed_id, const absl::Status& error);
@@ -148,6 +148,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void NotifyProgress();
 
   int64_t PickId();
+  HeaderFacts FactsAt(int64_t revision);
   void SendControl(int64_t revision, const WatchControl& control);
   int64_t StoreRevision() const { return service_->member.view()->revision(); }
 
@@ -168,9 +169,12 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   int64_t counted_watches_ = 0;
   bool counted_ = false;  // among the open streams
   bool progress_asked_ = false;
-  // The newest revision sent as an event or as progress. Feeds can be below it while the store is
+  // The newest revision sent with events or as progress. Feeds can be below it while the store is
   // being replaced, and report no progress until they are back.
   int64_t progress_floor_ = 0;
+  // The newest term sent in a header. A watch of older revisions reads them from that state, so
+  // its terms never go back, as in etcd.
+  uint64_t term_floor_ = 0;
   bool token_waited_for_ = false;
   bool pump_posted_ = false;
   std::unique_ptr<LeaderWatch> leader_watch_;

@@ -99,6 +99,8 @@ void Applier::NoteTimeOfBatch() {
 }
 
 void Applier::EndEntry(raft::EntryId id) {
+  if (id.term.value() != deps_.store.term())
+    deps_.hub.NoteTerm(id.term.value(), deps_.store.applied_revision());
   const uint64_t hash = deps_.store.EndEntry(kv::Sequence(id.index.value()), id.term.value());
   deps_.chain.Add(hash);
   if (hash == 0 || id.index.value() % kCheckpointEvery != 0) return;

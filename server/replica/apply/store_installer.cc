@@ -74,6 +74,7 @@ absl::Status StoreInstaller::SwitchDirectory() {
 
 void StoreInstaller::ResetDerivedState() {
   const std::shared_ptr<const kv::ReadView> view = deps_.store.store().view();
+  deps_.hub.NoteTerm(view->term(), view->revision());
   deps_.hub.Reset(view->revision());
   deps_.tokens.DropAll();  // a skipped entry may have changed any password
   deps_.lessor.Reset(view->Leases(), deps_.clock.Now());

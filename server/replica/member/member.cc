@@ -31,6 +31,7 @@ absl::Status Member::Start(const Recovered& recovered) {
   store_.ObserveSizes(space_sharing_);
   freezer_.HoldForArchive();
   reads_.Applied(state.applied_index);
+  hub().NoteTerm(store_.term(), store_.applied_revision());
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
   PINTLE_RETURN_IF_ERROR(timelines_.Start());
   history_guard_.Start(driver_.replica().node(), state.hard_state);
@@ -168,7 +169,7 @@ MemberStatus Member::status() const {
 }
 
 LocalMember::Identity Member::identity() const {
-  return {options_->cluster_id, options_->member_id, raft_status_.term().value()};
+  return {options_->cluster_id, options_->member_id};
 }
 
 void Member::RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) {

@@ -29,6 +29,15 @@ class ApplyLoop {
   kv::Store& store() { return *store_; }
   int64_t revision() const { return store_->view()->revision(); }
 
+  // Applies the empty entry with which a leader begins.
+  void BeginTerm(uint64_t term) {
+    term_ = term;
+    hub_->NoteTerm(term, revision());
+    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), term_).ok());
+    store_->Publish();
+  }
+  uint64_t term() const { return term_; }
+
   // One batch; every command must succeed. Everything before it is applied first.
   void Apply(const std::vector<kv::Command>& commands) {
     Replay(log_.size());
@@ -40,7 +49,7 @@ class ApplyLoop {
   absl::StatusOr<kv::CommandResult> Try(
       const kv::Command& command, const kv::auth::Caller& caller = kv::auth::Caller::Cluster()) {
     kv::ApplyResult applied = store_->ApplyFor(caller, command);
-    EXPECT_TRUE(store_->Write(kv::Sequence(++sequence_), 1).ok());
+    EXPECT_TRUE(store_->Write(kv::Sequence(++sequence_), term_).ok());
     const int64_t revision =
         applied.events.empty() ? this->revision() : applied.events.back().revision.main;
     hub_->Publish(applied.events, revision);
@@ -110,7 +119,7 @@ class ApplyLoop {
   // The first half of an install: the store has moved on, and the hub has not been reset yet.
   void PutBehindTheHub(const std::string& key) {
     store_->Apply(kv::PutRequest{.key = key});
-    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), 1).ok());
+    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), term_).ok());
     store_->Publish();
   }
 
@@ -130,7 +139,7 @@ class ApplyLoop {
         events.push_back(std::move(event));
       }
     }
-    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), 1).ok());
+    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), term_).ok());
     hub_->Publish(events, revision);
     store_->Publish();
     ++applied_;
@@ -143,6 +152,7 @@ class ApplyLoop {
   std::vector<std::vector<kv::Command>> log_;  // one batch each
   size_t applied_ = 0;
   uint64_t sequence_ = 0;
+  uint64_t term_ = 1;
   std::vector<kv::Event> history_;
 };
 
@@ -181,7 +191,9 @@ class Watcher {
       EXPECT_TRUE(batch.error.ok()) << batch.error;
       for (const Delivered& delivered : batch.events) texts.push_back(Text(delivered));
       if (!batch.events.empty()) {
+        EXPECT_GT(batch.events.front().event->revision.main, complete_through_);
         EXPECT_GE(batch.revision, batch.events.back().event->revision.main);
+        if (!batch.partial) complete_through_ = batch.revision;
       }
       if (batch.compacted) {
         texts.push_back("compacted at " + std::to_string(batch.compact_revision));
@@ -199,6 +211,7 @@ class Watcher {
  private:
   std::atomic<int> wakes_ = 0;  // the apply thread wakes
   int64_t created_at_ = 0;
+  int64_t complete_through_ = 0;  // as the batches have said
   std::unique_ptr<Subscription> subscription_;
 };
 

@@ -287,7 +287,7 @@ class FakeMember final : public replica::LocalMember {
       done(result.status());
       return;
     }
-    done(replica::Applied{.raft_term = facts.raft_term,
+    done(replica::Applied{.raft_term = loop.term(),
                           .raft_index = ++facts.applied_index,
                           .revision = loop.revision(),
                           .result = *std::move(result),

@@ -48,6 +48,8 @@ class Harness {
  public:
   explicit Harness(EtcdFaceOptions options = {}) : face(member, std::move(options)) {
     face.Register(router);
+    member.loop.BeginTerm(member.facts.raft_term);
+    ++member.facts.raft_term;  // an election is under way, which no header may show
   }
   ~Harness() { executor.Run(); }
 
@@ -80,7 +82,7 @@ class Harness {
           *message->GetReflection()->MutableMessage(message.get(), field));
       EXPECT_EQ(header.cluster_id(), member.facts.cluster_id);
       EXPECT_EQ(header.member_id(), member.facts.member_id);
-      EXPECT_EQ(header.raft_term(), member.facts.raft_term);
+      EXPECT_EQ(header.raft_term(), member.loop.term());
       header.clear_cluster_id();
       header.clear_member_id();
       header.clear_raft_term();

@@ -59,6 +59,42 @@ TEST(WatchServiceTest, CreatedThenEventsThenCanceled) {
   EXPECT_EQ(harness.member.hub().stats().watches, 0);
 }
 
+// Each response as "<term>@<revision>:<revision of its last event>".
+std::vector<std::string> TakeHeaders(Harness& harness, StreamClient& stream) {
+  harness.executor.Run();
+  std::vector<std::string> headers;
+  for (const std::string& bytes : stream.call().TakeSent()) {
+    etcdserverpb::WatchResponse response;
+    EXPECT_TRUE(response.ParseFromString(bytes));
+    headers.push_back(absl::StrCat(
+        response.header().raft_term(), "@", response.header().revision(), ":",
+        response.events().empty() ? 0 : response.events().rbegin()->kv().mod_revision()));
+  }
+  return headers;
+}
+
+TEST(WatchServiceTest, HeadersOfACatchUpAreNeverAheadOfItsEvents) {
+  Harness harness;
+  for (int i = 0; i < 3; ++i) harness.member.loop.Put("a", std::string(150'000, 'v'));
+  harness.member.loop.BeginTerm(8);
+  harness.member.loop.Put("b", "0");
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" start_revision: 2 })");
+  const std::vector<std::string> headers = TakeHeaders(harness, stream);
+  EXPECT_THAT(headers, ElementsAre("8@5:0", "8@2:2", "8@3:3", ::testing::AnyOf("8@4:4", "8@5:4")));
+}
+
+TEST(WatchServiceTest, AWatchThatLagsShowsOldEventsUnderTheOldTerm) {
+  Harness harness;
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" })");
+  EXPECT_THAT(TakeHeaders(harness, stream), ElementsAre("7@1:0"));
+  for (int i = 0; i < 2; ++i) harness.member.loop.Put("a", std::string(150'000, 'v'));
+  harness.member.loop.BeginTerm(8);
+  harness.member.loop.Put("a", "new");
+  EXPECT_THAT(TakeHeaders(harness, stream), ElementsAre("7@2:2", "8@3:3", "8@4:4"));
+}
+
 TEST(WatchServiceTest, IdsAreTheClientsOrTheNextFree) {
   Harness harness;
   StreamClient stream(harness, kWatch);
