@@ -137,6 +137,12 @@ void Raft::Campaign() {
   Become(Transition::kPreCampaign);
 }
 
+void Raft::CampaignAfter(Term term) {
+  if (term <= core_.term() || !core_.promotable() || core_.doubtful()) return;
+  BecomeFollower(term, kNoMember);
+  Become(Transition::kCampaignForLeader);
+}
+
 ConfChangeResult Raft::ProposeConfChange(const ConfState& target, std::string_view context) {
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return {ConfChangeOutcome::kNotLeader, {}};

@@ -36,6 +36,7 @@ class Raft {
   void ReportUnreachable(MemberId peer);
   void ReportReachable(MemberId peer);
   void Campaign();
+  void CampaignAfter(Term term);
   ConfChangeResult ProposeConfChange(const ConfState& target, std::string_view context);
   TransferOutcome TransferLeadership(MemberId target);
   void LeaderGone(MemberId peer);

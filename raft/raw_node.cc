@@ -28,6 +28,7 @@ void RawNode::ReportUnreachable(MemberId peer) { raft_->ReportUnreachable(peer);
 void RawNode::ReportReachable(MemberId peer) { raft_->ReportReachable(peer); }
 void RawNode::AppendNoOp(Payload payload) { raft_->AppendNoOp(std::move(payload)); }
 void RawNode::Campaign() { raft_->Campaign(); }
+void RawNode::CampaignAfter(Term term) { raft_->CampaignAfter(term); }
 void RawNode::LeaderGone(MemberId peer) { raft_->LeaderGone(peer); }
 bool RawNode::leader_gone() const { return raft_->leader_gone(); }
 

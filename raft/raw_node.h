@@ -123,6 +123,9 @@ class RawNode {
   // Campaigns now, without waiting for the election timeout (still by pre-vote). For tests and
   // operators.
   void Campaign();
+  // Skips to `term`, if that is later, and campaigns at once as after a leadership transfer. A
+  // leader is thus re-elected within one round trip.
+  void CampaignAfter(Term term);
 
   // ---- Output ----
 

@@ -135,6 +135,10 @@ int64_t RaisedRevision(int64_t revision, absl::Time now) {
   return clock + ((revision - clock + kMinRaise) / kStep + 1) * kStep;
 }
 
+raft::Term RaisedTerm(raft::Term term, absl::Time now) {
+  return raft::Term(static_cast<uint64_t>(RaisedRevision(BoundedRevision(term.value()), now)));
+}
+
 std::string WriteCount::Text() const {
   return absl::StrCat(is_exact || writes == 0 ? "" : "up to ", writes,
                       writes == 1 ? " write" : " writes");

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "raft/types.h"
 #include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/local_member.h"
 
@@ -73,6 +74,9 @@ bool DecodeTimelineStart(std::string_view bytes, TimelineStart& start);
 int64_t RevisionOfClock(absl::Time now);
 // Above `revision`, and above those that an earlier raise has led to.
 int64_t RaisedRevision(int64_t revision, absl::Time now);
+// The same for a term. Clients such as Patroni avoid a member whose term is below one that they
+// have seen, and no member knows which terms another timeline has reached.
+raft::Term RaisedTerm(raft::Term term, absl::Time now);
 
 // The writes in one copy that another lacks.
 struct WriteCount {

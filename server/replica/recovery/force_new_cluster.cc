@@ -128,13 +128,14 @@ absl::Status ForceNewCluster(const MemberOptions& options, const MemberEnvironme
                             .raises_revision = options.raise_revision,
                             .unconfirmed = CountUnconfirmed(contents, applied.index)};
 
-  raft::HardState hard_state{.term = raft::Term(contents.hard_state.term.value() + 1),
-                             .commit_index = contents.hard_state.commit_index};
+  // The lost members may have served later terms than this one has heard of.
+  const raft::Term known = std::max(contents.hard_state.term, applied.term);
+  const raft::HardState hard_state{.term = std::max(known + 1, RaisedTerm(known, start.now)),
+                                   .commit_index = contents.hard_state.commit_index};
   raft::EntryId last = contents.entries.empty() ? contents.base : contents.entries.back().id;
   // A member may apply what a quorum has synced before its own WAL has it.
   if (applied.index > last.index) {
     last = applied;
-    hard_state.term = std::max(hard_state.term, raft::Term(last.term.value() + 1));
     PINTLE_RETURN_IF_ERROR(
         files.wal->ResetTo(last, raft::EncodeConfChange(recorded, {}), hard_state));
     contents.base = last;

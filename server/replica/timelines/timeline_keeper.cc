@@ -20,6 +20,15 @@ namespace {
 constexpr absl::Duration kApartReportedFor = absl::Minutes(1);
 constexpr absl::Duration kMeetingReportedFor = absl::Hours(24);
 constexpr size_t kMaxNotedMembers = 256;
+// More elections than a timeline can hold between a meeting and the stop of its last member.
+constexpr uint64_t kRivalTermMargin = 10'000;
+
+// A standing is a tick old, and so may lack the term with which a restore has just begun.
+raft::Term LatestTermOf(const Standing& side) {
+  constexpr raft::Term kMax{uint64_t{1} << 62};  // a peer may send anything
+  const auto at_start = static_cast<uint64_t>(RevisionOfClock(side.timeline.began));
+  return std::clamp(side.last_term, raft::Term(at_start), kMax);
+}
 
 // The handshake has a better message for a member that was just restored.
 bool HistoriesConflict(const Standing& own, const Standing& other) {
@@ -367,6 +376,18 @@ void TimelineKeeper::Conclude(Meeting::Outcome outcome, const Standing& own,
 
 bool TimelineKeeper::HasYielded() const {
   return meeting_ && meeting_->outcome == Meeting::Outcome::kYielded;
+}
+
+raft::Term TimelineKeeper::TermAboveRival(raft::Term own) const {
+  const base::MutexLock lock(mutex_);
+  if (!meeting_ || HasYielded() || meeting_->is_apart() || meeting_->is_fork() ||
+      meeting_->own.cluster_id != meeting_->other.cluster_id)
+    return {};
+  raft::Term rival = LatestTermOf(meeting_->other);
+  // When this side yielded, the other one raised its term in the same way.
+  if (meeting_->outcome == Meeting::Outcome::kResumed)
+    rival = std::max(rival, LatestTermOf(meeting_->own) + kRivalTermMargin);
+  return own <= rival ? rival + kRivalTermMargin : raft::Term{};
 }
 
 std::optional<Meeting> TimelineKeeper::open_meeting() const {

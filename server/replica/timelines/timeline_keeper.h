@@ -75,6 +75,9 @@ class TimelineKeeper {
 
   // The other side serves too, or has stopped and its member has not rejoined yet.
   std::optional<Meeting> open_meeting() const;
+  // Clients may have seen the terms of a timeline that has yielded to this one. Returns a term
+  // above those, or 0 if `own` already is.
+  raft::Term TermAboveRival(raft::Term own) const;
 
  private:
   uint64_t Id() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: not known yet

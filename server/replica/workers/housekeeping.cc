@@ -9,6 +9,8 @@ constexpr uint64_t kMembershipTicks = 2;
 constexpr uint64_t kRetryTicks = 5;
 // Another leader may be able to expire leases, but all may have unknown keys.
 constexpr uint64_t kHandOverTicks = 300;
+// A follower's campaign may fail and cost an election timeout, so it gives the leader this long.
+constexpr uint64_t kLeaderFirstTicks = 20;
 
 }  // namespace
 
@@ -20,10 +22,39 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   deps_.lifecycle.Tick(has_leader);
   if (has_leader) CatchUp();
   deps_.timelines.Tick();
+  KeepTermAhead(replica.node());
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
   deps_.store_mailbox.WakeIfDirty();
   SampleProgress(replica);
+}
+
+// Clients must not take this cluster for a stale member of another timeline: of the one that it was
+// restored from, or of one that has served at a member's address and then yielded.
+void Housekeeping::KeepTermAhead(raft::RawNode& node) {
+  kLoopThread.Check();
+  const bool leads = node.soft_state().role == raft::Role::kLeader;
+  if (deps_.cluster.timeline()->is_pending()) {
+    if (leads) node.CampaignAfter(TermOfRestore());
+    return;
+  }
+  const raft::Term term = deps_.timelines.TermAboveRival(node.term());
+  if (term == raft::Term{} || !deps_.lifecycle.InStep()) {
+    ticks_behind_rival_ = 0;
+  } else if (leads || ++ticks_behind_rival_ > kLeaderFirstTicks) {
+    node.CampaignAfter(term);
+  }
+}
+
+// Members restore separately and must have identical stores, so only a leader can draw it.
+raft::Term Housekeeping::TermOfRestore() {
+  kLoopThread.Check();
+  if (term_of_restore_ == raft::Term{}) {
+    const EpochChain chain = deps_.cluster.epochs();
+    term_of_restore_ = RaisedTerm(raft::Term(chain.empty() ? 0 : chain.epochs.back().term),
+                                  deps_.clock.WallTime());
+  }
+  return term_of_restore_;
 }
 
 void Housekeeping::SampleProgress(const Replica& replica) {
@@ -56,7 +87,8 @@ void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {
 void Housekeeping::CatchUp() {
   kLoopThread.Check();
   if (deps_.cluster.timeline()->is_pending()) {
-    if (deps_.raft_status.Get().soft_state.role == raft::Role::kLeader)
+    const RaftStatus status = deps_.raft_status.Get();
+    if (status.soft_state.role == raft::Role::kLeader && status.term >= TermOfRestore())
       deps_.timelines.ProposeStart();
     return;
   }

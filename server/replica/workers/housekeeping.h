@@ -86,11 +86,15 @@ class Housekeeping {
   WriteProgress progress() const { return stalls_.progress(); }
 
  private:
+  void KeepTermAhead(raft::RawNode& node);
+  raft::Term TermOfRestore();
   void TickStorage(bool leads, RaftControl& control);
   void ContinueRepair(bool leads);
 
   const Dependencies deps_;
   StallWatch stalls_;
+  raft::Term term_of_restore_ ABSL_GUARDED_BY(kLoopThread);  // 0: not drawn yet
+  uint64_t ticks_behind_rival_ ABSL_GUARDED_BY(kLoopThread) = 0;
   uint64_t ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
   uint64_t background_ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
 };

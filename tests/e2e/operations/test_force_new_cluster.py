@@ -21,6 +21,9 @@ class ForceNewClusterTest(ClusterTest):
     def revision(self, i):
         return int(self.cluster.gateway(i).must("kv/range", {"key": encoded("x")})["header"]["revision"])
 
+    def term(self, i):
+        return int(self.cluster.gateway(i).must("kv/range", {"key": encoded("x")})["header"]["raft_term"])
+
     def member_list(self, i):
         return self.cluster.gateway(i).must("cluster/member/list")["members"]
 
@@ -41,7 +44,7 @@ class ForceNewClusterTest(ClusterTest):
         leader = self.cluster.leader()
         survivor = (leader + 1) % 3
         lost = [i for i in range(3) if i != survivor]
-        self.revision(survivor)  # it has caught up
+        seen = self.term(survivor)  # it has caught up
         for i in lost:
             self.cluster.kill(i)
         self.assertFalse(self.is_written(survivor, "x", timeout=NO_QUORUM_SECONDS))
@@ -49,6 +52,7 @@ class ForceNewClusterTest(ClusterTest):
         self.restart(survivor, "--force-new-cluster")
         self.assertEqual(self.keys(survivor, "before"), 20)
         self.assertLess(self.revision(survivor), 1000)
+        self.assertGreater(self.term(survivor), seen + 10**6)  # the lost members may have held more elections
         # As the chart's recoverFrom does.
         self.restart(survivor)
         self.restart(survivor, "--force-new-cluster", "--raise-revision")

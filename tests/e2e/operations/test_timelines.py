@@ -20,6 +20,10 @@ def put(host, key):
     return json.loads(host.etcdctl(ROOT_USER, "put", key, "v", "-w", "json"))["header"]["revision"]
 
 
+def term(host):
+    return json.loads(host.etcdctl(ROOT_USER, "get", "key", "-w", "json"))["header"]["raft_term"]
+
+
 def keys(host):
     return set(host.etcdctl(ROOT_USER, "get", "", "--prefix", "--keys-only").split())
 
@@ -141,6 +145,7 @@ class Timelines(HostsTest):
         m1.pintle("snapshot", "save", backup, ROOT_USER)
         seen, timelines = put(m1, "later"), {m1.status()["members"][0]["timeline"]}
         for _ in range(2):
+            seen_term = term(m1)
             for host in (m1, m2):
                 host.process.stop()
                 self.assertIn("that the backup lacks", host.pintle("snapshot", "restore", backup))
@@ -149,6 +154,7 @@ class Timelines(HostsTest):
                                                (None, "0", *timelines)} >= {"m1", "m2"})  # noqa: B023
             first = put(m1, "restored")
             self.assertGreater(first, seen)
+            self.assertGreater(term(m2), seen_term)
             self.assertEqual(keys(m2), {"key", "restored"})
             with self.assertRaisesRegex(AssertionError, "compacted"):
                 m1.etcdctl(ROOT_USER, "get", "key", f"--rev={seen}")

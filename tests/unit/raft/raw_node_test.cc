@@ -86,6 +86,20 @@ TEST_F(RawNodeTest, StampsBeginATermAndPrecedeTheFirstProposalOfAReady) {
   EXPECT_EQ(log, "n1 n2 3 4 3 4 n2 3 4 n5 ");
 }
 
+TEST_F(RawNodeTest, ALeaderSkipsTermsAndIsElectedWithoutAPreVote) {
+  Start(3);
+  BecomeLeader();
+  node_->CampaignAfter(Term{1});
+  EXPECT_EQ(node_->soft_state().role, Role::kLeader);
+  node_->CampaignAfter(Term{500});
+  const Ready ready = Persist();
+  ASSERT_EQ(Count<RequestVote>(ready.messages_after_persist), 2U);
+  EXPECT_TRUE(std::get<RequestVote>(ready.messages_after_persist.back().body).transfer);
+  node_->Step({kPeer, kSelf, Term{501}, RequestVoteResponse{.granted = true}});
+  Drain();
+  EXPECT_EQ(node_->last_entry().term, Term{501});
+}
+
 TEST_F(RawNodeTest, NothingToDoAtTheStart) {
   Start(3);
   EXPECT_FALSE(node_->HasReady());
