@@ -82,6 +82,11 @@ uint64_t Integer(std::string_view bytes, uint32_t number) {
   return 0;
 }
 
+// The revision and term of a response, as the words of a history.
+std::string HeaderWords(std::string_view response) {
+  return absl::StrCat(bench::HeaderRevision(response), " ", Integer(Part(response, 1), 4));
+}
+
 // What all parts share; lives on one thread but for the two counters.
 struct Run {
   net::Executor& executor;
@@ -95,6 +100,7 @@ struct Run {
   int64_t last_revision = 1;
   int64_t last_ack = 0;
   bool stopping = false;
+  bool skips_headers = false;
   std::atomic<int64_t> acks = 0;
   std::atomic<int64_t> failed = 0;
   std::atomic<int64_t> longest_ns = 0;
@@ -259,6 +265,11 @@ void Client::RecordRead(const Call& call, bool linearizable, int64_t revision,
 void Client::Record(const Call& call, std::string_view reply) {
   const int64_t revision = bench::HeaderRevision(reply);
   run_.last_revision = std::max(run_.last_revision, revision);
+  if (!run_.skips_headers) {
+    run_.Line(absl::StrCat("header ", call.began, " ", Now(),
+                           call.kind == kLocalRead ? " serializable " : " linearizable ",
+                           HeaderWords(reply)));
+  }
   const bool deleted_nothing = call.kind == kDelete && Integer(reply, 2) == 0;
   if (call.kind == kRead || call.kind == kLocalRead || deleted_nothing) {
     RecordRead(call, call.kind != kLocalRead, revision, deleted_nothing ? "" : reply);
@@ -356,9 +367,11 @@ class Watcher {
   std::unique_ptr<net::GrpcChannel::Stream> stream_;
   std::unique_ptr<net::Executor::Timer> pause_;
   int64_t seen_ = 1;
+  int streams_ = 0;
 };
 
 void Watcher::Begin() {
+  ++streams_;
   stream_.reset();
   channel_ = run_.Dial(endpoint_);
   stream_ = channel_->Open("/etcdserverpb.Watch/Watch",
@@ -390,9 +403,11 @@ void Watcher::OnMessage(std::string_view message) {
     OnEvent(field.bytes);
     ++events;
   }
-  if (events == 0 && Integer(message, 3) == 0 && word_ == "event") {
+  if (word_ != "event") return;
+  if (Integer(message, 3) == 0 && (events == 0 || !run_.skips_headers))
     run_.Line(absl::StrCat("progress ", name_, " ", bench::HeaderRevision(message)));
-  }
+  if (!run_.skips_headers)
+    run_.Line(absl::StrCat("term ", name_, ".", streams_, " ", HeaderWords(message)));
 }
 
 void Watcher::OnEvent(std::string_view event) {
@@ -492,6 +507,7 @@ int Main(int argc, char** argv) {
   std::string path;
   int clients = 6;
   int watches = 2;
+  bool skips_headers = false;
   CLI::App app("Concurrent clients that write down what they were told; see tests/e2e/load.cc",
                "e2e_load");
   app.add_option("--endpoints", endpoints)->required();
@@ -499,6 +515,7 @@ int Main(int argc, char** argv) {
   app.add_option("--prefix", prefix);
   app.add_option("--clients", clients)->check(CLI::Range(1, 100));
   app.add_option("--watches", watches)->check(CLI::Range(0, 100));
+  app.add_flag("--skip-headers", skips_headers, "For a cluster with members of etcd or of 1.3.0");
   CLI11_PARSE(app, argc, argv);
 
   sigset_t signals;
@@ -516,6 +533,7 @@ int Main(int argc, char** argv) {
   Run run{.executor = threads.executor(0), .endpoints = absl::StrSplit(endpoints, ',')};
   run.prefix = prefix;
   run.file = file;
+  run.skips_headers = skips_headers;
   const bool complete = RunUntilSignal(run, clients, watches, signals);
   threads.Stop();
   std::fclose(file);

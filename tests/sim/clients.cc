@@ -28,6 +28,7 @@ struct Clients::Call {
   SimMember* member = nullptr;
   uint64_t incarnation = 0;
   int64_t floor = 0;
+  uint64_t term_floor = 0;
   std::string key;
   std::string value;
   int64_t past = 0;  // the revision that is read, if not the newest
@@ -68,6 +69,7 @@ void Clients::Begin(size_t client) {
   call->member = &member;
   call->incarnation = member.incarnation();
   call->floor = history_.Floor();
+  call->term_floor = history_.terms().Floor();
   call->key = absl::StrCat("key-", random_.Below(settings_.keys));
   call->after = [this, client](bool) { NextCall(client); };
   events_.After(kPatience, [this, call] {
@@ -186,6 +188,7 @@ void Clients::Compact(const std::shared_ptr<Call>& call) {
 void Clients::Answer(Call& call, const absl::StatusOr<Applied>& applied) {
   ++answered_;
   if (applied.ok()) {
+    check_(history_.terms().Linearizable(call.term_floor, {applied->raft_term, applied->revision}));
     AnswerChange(call, *applied);
   } else if (!call.value.empty() && kv::IsCompacted(applied.status())) {
     check_(history_.NotWritten(call.value));
@@ -262,6 +265,9 @@ void Clients::CheckView(const Call& call, const kv::ReadView& view, bool lineari
     if (!call.member->Excuses(result.status())) check_(result.status());
     return;
   }
+  const history::Header header{result->term, result->revision};
+  check_(linearizable ? history_.terms().Linearizable(call.term_floor, header)
+                      : history_.terms().Serializable(header));
   check_(history_.Read(linearizable, call.floor, result->revision, call.key,
                        PairOf(*call.member, *result)));
 }

@@ -222,6 +222,7 @@ class TimelineSimulation final : public ScriptedCluster {
 
   absl::Status BeginTimeline(const Places& places, const std::string* backup) {
     Tell(backup == nullptr ? "recovery" : "restore");
+    const uint64_t seen = highest_term_;
     Kill(places, /*power=*/random_.Below(2) == 0);
     for (const Place place : places) {
       if (backup != nullptr) PINTLE_RETURN_IF_ERROR(machines_[place]->Restore(*backup, places));
@@ -233,7 +234,10 @@ class TimelineSimulation final : public ScriptedCluster {
       Kill(places, /*power=*/true);
       Boot(places);
     }
-    return AwaitWrite(places);
+    PINTLE_RETURN_IF_ERROR(AwaitWrite(places));
+    if (!steps_clocks_ && TermOf(places.front()) <= seen)
+      return absl::InternalError("the new timeline looks like a stale member of the old one");
+    return absl::OkStatus();
   }
 
   // The others then no longer dial it.
@@ -269,6 +273,8 @@ class TimelineSimulation final : public ScriptedCluster {
     if (!std::ranges::all_of(winners, runs))
       return absl::InternalError("the wrong timeline has yielded");
     const Place witness = winners.front();
+    PINTLE_RETURN_IF_ERROR(Await("a term above those of the timeline that has yielded",
+                                 [&] { return TermOf(witness) >= highest_term_; }));
     const uint64_t timeline = TimelineOf(witness);
     const std::vector<std::string> keys = acknowledged_[timeline];
     PINTLE_RETURN_IF_ERROR(AwaitWrite({witness}));
@@ -288,6 +294,8 @@ class TimelineSimulation final : public ScriptedCluster {
     return machines_[place]->member().timelines().standing().timeline.id;
   }
 
+  uint64_t TermOf(Place place) const { return machines_[place]->member().view()->term(); }
+
   void WriteLater() {
     events_.After(absl::Milliseconds(40), [this] {
       WriteLater();
@@ -306,6 +314,7 @@ class TimelineSimulation final : public ScriptedCluster {
            timeline = TimelineOf(place)](const auto& applied) {
             if (!applied.ok()) return;
             ++outcome_.answered;
+            highest_term_ = std::max(highest_term_, applied->raft_term);
             newest_acknowledged_[place] = std::max(newest_acknowledged_[place], call);
             acknowledged_[timeline].push_back(key);
             acknowledged_by_[place].push_back(key);
@@ -329,6 +338,7 @@ class TimelineSimulation final : public ScriptedCluster {
   std::map<Place, uint64_t> newest_acknowledged_;              // the number of the call
   std::set<int64_t> revisions_;
   std::map<Place, std::vector<std::string>> acknowledged_by_;
+  uint64_t highest_term_ = 0;  // that a client has seen
   bool steps_clocks_ = false;
   bool reuses_revisions_ = false;
 };

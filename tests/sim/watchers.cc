@@ -55,6 +55,8 @@ void Watchers::Subscribe(Watcher& watcher, int64_t start) {
   watcher.subscription = member.member().hub().Subscribe(
       {.range = AllKeys(), .start_revision = start, .prev_kv = watcher.prev_kv}, [] {}, revision);
   watcher.cursor = (start == 0 ? revision + 1 : start) - 1;
+  watcher.term = 0;
+  CheckTerm(watcher, revision);
 }
 
 void Watchers::Resume(Watcher& watcher) {
@@ -112,7 +114,17 @@ void Watchers::Pull(Watcher& watcher) {
   for (const Revisions::One& one : watcher.member->Told(batch).list) {
     check_(history_.Watched(watcher.cursor, one.revision, one.changes));
   }
+  if (!batch.events.empty()) {
+    check_(history_.Progress(watcher.cursor, batch.revision));
+    CheckTerm(watcher, batch.revision);
+  }
   CheckProgress(watcher);
+}
+
+// The term is chosen as a watch stream does.
+void Watchers::CheckTerm(Watcher& watcher, int64_t revision) {
+  const uint64_t term = std::max(watcher.term, watcher.member->member().hub().TermAt(revision));
+  check_(history_.terms().Watched(watcher.term, {term, revision}));
 }
 
 // Every revision changes some key, and all are watched: progress and events end at the same one.

@@ -42,6 +42,7 @@ class Watchers {
     SimMember* member = nullptr;
     uint64_t incarnation = 0;
     int64_t cursor = 0;  // everything up to here has been given, or is not wanted
+    uint64_t term = 0;   // of the last header
     bool slow = false;
     bool prev_kv = false;
     std::unique_ptr<watch::Subscription> subscription;
@@ -53,6 +54,7 @@ class Watchers {
   void BeginAnew(Watcher& watcher);
   void Subscribe(Watcher& watcher, int64_t start);
   void Pull(Watcher& watcher);
+  void CheckTerm(Watcher& watcher, int64_t revision);
   void CheckProgress(const Watcher& watcher);
   void CheckCompacted(Watcher& watcher, const watch::Batch& batch);
   void CheckPrevious(const Watcher& watcher, const watch::Batch& batch);

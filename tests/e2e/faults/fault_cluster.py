@@ -74,13 +74,14 @@ class ProxiedCluster(EtcdCluster):
 class Load:
     """Runs e2e_load; its figures; stopped and checked by finish()."""
 
-    def __init__(self, cluster, name="load", clients=6, watches=2):
+    def __init__(self, cluster, name="load", clients=6, watches=2, checks_headers=True):
         self.history = os.path.join(cluster.folder, name + ".history")
         self.path = os.path.join(cluster.folder, name + ".out")
         self.out = open(self.path, "w", encoding="utf-8")
         self.child = subprocess.Popen(
             [LOAD, "--endpoints=" + ",".join(cluster.client_urls()), "--history=" + self.history,
-             f"--clients={clients}", f"--watches={watches}", "--prefix=" + name + "/"],
+             f"--clients={clients}", f"--watches={watches}", "--prefix=" + name + "/",
+             *([] if checks_headers else ["--skip-headers"])],
             stdout=self.out, stderr=subprocess.STDOUT)
 
     def figures(self):

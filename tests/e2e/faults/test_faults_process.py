@@ -1,6 +1,7 @@
 """Members are killed, frozen and restarted under clients whose whole history is checked: no acknowledged write lost, no
 stale linearizable read, no gap in a watch (tests/lib/checker)."""
 
+import os
 import random
 import signal
 import subprocess
@@ -45,6 +46,18 @@ class ProcessFaultTest(FaultTest):
             self.settle(pause)  # longer than an election, the last two
             self.cluster.members[leader].send(signal.SIGCONT)
             load.more(100)
+        load.finish()
+
+    def test_a_member_that_is_behind_shows_old_values_under_the_old_term(self):
+        load = self.start_load(clients=12)
+        leader = self.cluster.leader()
+        behind, successor = (leader + 1) % 3, (leader + 2) % 3
+        self.cluster.members[behind].pause()
+        for i in range(40):
+            self.cluster.gateway(leader).put(f"large/{i}", os.urandom(500_000))
+        self.cluster.gateway(leader).must("maintenance/transfer-leadership", {"targetID": self.member_id(successor)})
+        self.cluster.members[behind].send(signal.SIGCONT)
+        load.more(100)
         load.finish()
 
 

@@ -28,7 +28,7 @@ class LiveMigrationTest(ServerTest):
 
     def load(self, machines):
         load = Load(types.SimpleNamespace(folder=self.folder, client_urls=lambda: [each.etcd.url for each in machines]),
-                    clients=3)
+                    clients=3, checks_headers=False)
         self.addCleanup(load.kill)
         load.more(100)
         return load

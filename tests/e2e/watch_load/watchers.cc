@@ -182,8 +182,7 @@ class Churn final : public StreamClient {
       return;
     }
     run_.counts[pauses_ ? "events of paused readers" : "events"] += response.events_size();
-    Advance(watch, response.events().rbegin()->kv().mod_revision(),
-            EventsOf(response, watch.prev_kv ? run_.compacted : INT64_MAX));
+    Advance(watch, revision, EventsOf(response, watch.prev_kv ? run_.compacted : INT64_MAX));
   }
 
   void Progressed(int64_t watch_id, int64_t revision) {

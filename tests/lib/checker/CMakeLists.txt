@@ -1,5 +1,5 @@
 pintle_library(pintle_history
-  SOURCES history.cc trace.cc watch_history.cc
+  SOURCES history.cc term_history.cc trace.cc watch_history.cc
   DEPS pintle_base absl::status absl::statusor absl::strings absl::str_format)
 
 pintle_test(history_test

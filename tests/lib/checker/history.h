@@ -13,7 +13,8 @@
 //                acknowledged (or read) by anybody before the call
 //   serializable reads   are the truth at their revision, however old
 //   watches      ordered, each revision whole and once, no gap from the start revision on, and
-//                progress never ahead of an event
+//                neither progress nor a header with events ever ahead of an event
+//   terms        see term_history.h
 //
 // Values are unique by the caller's doing: a value names the call that wrote it. No I/O, no clock;
 // one thread. Memory grows with the history. Errors: the first violation, in words.
@@ -27,6 +28,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "tests/lib/checker/term_history.h"
 
 namespace pintle::history {
 
@@ -76,9 +78,12 @@ class History {
   // ---- Watches of all keys ----
   // `cursor` is the watcher's own: the last revision it was given; moved on.
   absl::Status Watched(int64_t& cursor, int64_t revision, const std::vector<Change>& changes);
-  // It was told that everything up to `revision` has been given. A watch that asked for what comes
+  // It was told that everything up to `revision` has been given, by a progress notification or by
+  // the header of its events. A watch that asked for what comes
   // after `cursor`, and was given nothing yet, is told of no less.
   absl::Status Progress(int64_t cursor, int64_t revision) const;
+
+  TermHistory& terms() { return terms_; }
 
   // All sources have told everything.
   absl::Status Finish() const;
@@ -109,6 +114,7 @@ class History {
   std::set<std::string> never_;
   std::map<int64_t, Change> acknowledged_;
   std::multimap<int64_t, PendingRead> pending_reads_;
+  TermHistory terms_;
   int64_t floor_ = 1;
   size_t reads_ = 0;
   size_t events_ = 0;

@@ -29,6 +29,8 @@ struct Call {
   std::optional<Pair> pair;  // of a read
   std::string value;         // of a put
   int64_t floor = 0;
+  int64_t term = 0;  // of a header
+  uint64_t term_floor = 0;
 };
 
 struct Told {  // what one source or watch told of one revision
@@ -54,6 +56,7 @@ class Trace {
 
   std::vector<Told> truth_;
   std::vector<Told> watched_;
+  std::vector<std::pair<std::string, Header>> watch_headers_;  // with their streams
   std::vector<Call> calls_;
   History history_;
   TraceSummary summary_;
@@ -101,8 +104,10 @@ bool Trace::ParseCall(const Words& words) {
     return false;
   }
   const bool read = call.kind == "read";
+  const bool header = call.kind == "header";
+  if (header && !Number(words[5], call.term)) return false;
   const Words outcomes =
-      read ? Words{"linearizable", "serializable"} : Words{"ok", "refused", "unknown"};
+      read || header ? Words{"linearizable", "serializable"} : Words{"ok", "refused", "unknown"};
   if (std::find(outcomes.begin(), outcomes.end(), call.outcome) == outcomes.end()) return false;
   if (read && words.size() == 10) {
     Pair pair{.value = std::string(words[6])};
@@ -123,7 +128,15 @@ bool Trace::ParseLine(const Words& words) {
   const std::string_view kind = words[0];
   if (kind == "truth") return ParseChange(words, truth_);
   if (kind == "event") return ParseChange(words, watched_);
-  if (kind == "put" || kind == "delete" || kind == "read") return ParseCall(words);
+  if (kind == "put" || kind == "delete" || kind == "read" || kind == "header")
+    return ParseCall(words);
+  if (kind == "term") {
+    int64_t revision = 0;
+    int64_t term = 0;
+    if (words.size() != 4 || !Number(words[2], revision) || !Number(words[3], term)) return false;
+    watch_headers_.emplace_back(words[1], Header{static_cast<uint64_t>(term), revision});
+    return true;
+  }
   if (kind != "start" && kind != "progress") return false;
   Told told{.progress = kind == "progress", .start = kind == "start"};
   if (words.size() != 3 || !Number(words[2], told.revision)) return false;
@@ -182,6 +195,7 @@ absl::Status Trace::CheckCalls() {
     Call& call = calls_[moment.call];
     if (!moment.ends) {
       call.floor = history_.Floor();
+      call.term_floor = history_.terms().Floor();
       continue;
     }
     PINTLE_RETURN_IF_ERROR(CheckCall(call));
@@ -195,6 +209,11 @@ absl::Status Trace::CheckCall(const Call& call) {
     return absl::OkStatus();
   }
   if (call.outcome == "refused") return history_.NotWritten(call.value);
+  if (call.kind == "header") {
+    const Header header{static_cast<uint64_t>(call.term), call.revision};
+    return call.outcome == "linearizable" ? history_.terms().Linearizable(call.term_floor, header)
+                                          : history_.terms().Serializable(header);
+  }
   if (call.kind == "read") {
     return history_.Read(call.outcome == "linearizable", call.floor, call.revision, call.key,
                          call.pair);
@@ -206,6 +225,9 @@ absl::Status Trace::CheckCall(const Call& call) {
 }
 
 absl::Status Trace::CheckWatches() {
+  std::map<std::string, uint64_t> terms;
+  for (const auto& [stream, header] : watch_headers_)
+    PINTLE_RETURN_IF_ERROR(history_.terms().Watched(terms[stream], header));
   std::map<std::string, int64_t> cursors;
   for (const Told& told : watched_) {
     if (told.start) {

@@ -8,7 +8,9 @@
 //        [<value> <mod revision> <create revision> <version>]        (without: it was not there)
 //   start <watch> <revision>       the watch was asked for everything behind that revision
 //   event <watch> <revision> put|delete …                            (as truth)
-//   progress <watch> <revision>
+//   progress <watch> <revision>    of a progress notification, or of the header of events
+//   header <began> <ended> linearizable|serializable <revision> <term>
+//   term <stream> <revision> <term>                                  (a watch response's header)
 //
 // `truth` lines are what a member's event stream told after the run, from revision 2 on;
 // consecutive ones of one revision are one change. Times are integers of one monotonic clock, in

@@ -90,6 +90,26 @@ TEST(Trace, WatchesAreWholeOrderedAndUnique) {
   Broken("start w 1\nevent w 2 put a v1 2 2\n", "it is");
 }
 
+TEST(Trace, ALaterTermNeverHasAnEarlierRevision) {
+  const std::string first = "header 3 4 linearizable 4 2\n";
+  Good(first + "header 5 6 serializable 4 3\nheader 7 8 serializable 2 2\n");
+  Broken(first + "header 5 6 serializable 3 3\n", "term 3 with revision 3, but term 2 has reached");
+  Broken(first + "header 1 2 serializable 3 3\n", "term 3 with revision 3, but term 2 has reached");
+}
+
+TEST(Trace, LinearizableTermsFollowRealTime) {
+  Good("header 1 3 linearizable 4 3\nheader 2 4 linearizable 4 2\nheader 5 6 serializable 4 2\n");
+  Broken("header 1 2 linearizable 4 3\nheader 3 4 linearizable 4 2\n", "seen before its call");
+}
+
+TEST(Trace, AWatchThatLagsDoesNotShowANewTerm) {
+  const std::string known = "header 1 2 linearizable 4 2\nheader 3 4 linearizable 4 3\n";
+  Good(known + "term s 5 3\nterm s 2 3\n");  // created in term 3, for old revisions
+  Good(known + "term s 2 2\nterm s 3 2\nterm s 5 2\n");
+  Broken(known + "term s 2 2\nterm s 3 3\n", "term 3 with revision 3");
+  Broken(known + "term s 5 3\nterm s 5 2\n", "got term 2 after 3");
+}
+
 TEST(Trace, MalformedLinesAreNamed) {
   Broken("put 1 2 perhaps 2 a v1\n", "line 6");
   Broken("put 2 1 ok 2 a v1\n", "line 6");
