@@ -122,8 +122,9 @@ void GrowthMonitor::FollowBlocks(const std::shared_ptr<const SpaceRecord::State>
   const auto newest = [](const SpaceRecord::State& each) {
     return each.blocks().empty() ? 0 : each.blocks().rbegin()->revision();
   };
+  const KubernetesRoots* const known = roots_.get();
   std::erase_if(growth_, [&](const auto& row) {
-    const std::optional<KindKey> key = roots_->Parse(row.first);
+    const std::optional<KindKey> key = known->Parse(row.first);
     return !key || (!FindBlock(*state, *key) &&
                     (newest(*state) > newest(*before) || FindBlock(*before, *key)));
   });
