@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "server/kube/allocator/service_ranges.h"
 #include "server/kube/controlplane/authentication_objects.h"
+#include "server/kube/controlplane/default_objects.h"
 #include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
@@ -90,13 +91,13 @@ std::vector<StoreTxn> PlanMissing(const FaceContext& face, const PublishedCas& c
 StoreTxn Joined(std::vector<StoreTxn> txns) {
   StoreTxn joined;
   for (StoreTxn& txn : txns) joined.Add(std::move(txn));
-  return joined;
+  return AsDefaultObjects(std::move(joined));
 }
 
 // Each on its own, so that a client that keeps writing one object cannot hold up the others.
 StoreTxn CommitAllButLast(Store& store, std::vector<StoreTxn> txns) {
-  for (size_t i = 0; i + 1 < txns.size(); ++i) store.Commit(txns[i], nullptr);
-  return std::move(txns.back());
+  for (size_t i = 0; i + 1 < txns.size(); ++i) store.Commit(AsDefaultObjects(txns[i]), nullptr);
+  return AsDefaultObjects(std::move(txns.back()));
 }
 
 // The operator needs a ready member to delete objects from a full store, and a later round writes

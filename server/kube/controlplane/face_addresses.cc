@@ -9,6 +9,7 @@
 #include "object/model/document/path.h"
 #include "object/model/kinds/validation.h"
 #include "object/text.h"
+#include "server/kube/controlplane/default_objects.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
@@ -221,7 +222,7 @@ void FaceAddresses::GrantLease(const RoundPtr& round) {
 
 void FaceAddresses::Settle(const RoundPtr& round) {
   const Result<StoreTxn> txn = PlanAddresses(face_, lease_, face_.store.view());
-  if (txn.ok()) CommitIn(round, face_.store, *txn);
+  if (txn.ok()) CommitIn(round, face_.store, AsDefaultObjects(*txn));
 }
 
 }  // namespace pintle::server::kube

@@ -8,6 +8,7 @@
 #include "kv/errors.h"
 #include "kv/mvcc/alarm_set.h"
 #include "server/replica/codec/command_codec.h"
+#include "server/replica/space/default_objects.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -37,6 +38,12 @@ int PercentAllowedFor(const kv::ReadView& view, const kv::PutRequest& put, int64
   const bool may_be_hidden =
       growth > 0 ? growth <= kMaxLikelyGrowthBytes : steps * bytes <= kMaxSameSizeBytes;
   return growth < 0 || (!is_terminating && may_be_hidden) ? kBurstPercent : 0;
+}
+
+bool WritesDefaultObjects(const kv::auth::Caller& caller, const kv::Command& command) {
+  const auto* const txn = std::get_if<kv::TxnRequest>(&command);
+  return caller == kv::auth::Caller::Cluster() && txn != nullptr && !txn->compares.empty() &&
+         std::string_view(txn->compares.back().range.key) == kDefaultObjectsKey;
 }
 
 }  // namespace
@@ -84,7 +91,9 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   const WritePuts puts(*command);
   std::shared_ptr<const kv::ReadView> view = deps_.store.view();
   PINTLE_RETURN_IF_ERROR(deps_.budgets.Admit(*view, puts));
-  if (!deps_.growth.has_roots() || !IsNearQuota(body.size())) return absl::OkStatus();
+  if (!deps_.growth.has_roots() || !IsNearQuota(body.size()) ||
+      WritesDefaultObjects(caller, *command))
+    return absl::OkStatus();
   const Write write{std::move(view), deps_.growth.roots(), is_terminating, puts.has_deletion()};
   Charges charges;
   const base::MutexLock lock(mutex_);

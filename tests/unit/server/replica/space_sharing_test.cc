@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "kv/errors.h"
+#include "server/replica/space/default_objects.h"
 #include "server/replica/space/kubernetes_keys.h"
 #include "tests/unit/server/replica/filling_cluster.h"
 
@@ -144,6 +145,20 @@ TEST_F(KindBlockTest, StopsAWriterThatKeepsAPartOfWhatItAdds) {
     CompactAll();
   }
   EXPECT_LE(percent_used(), 87);
+}
+
+TEST_F(KindBlockTest, PassesTheDefaultObjectsOfItsOwnApi) {
+  CreateUntilRejected("/registry/clusterroles/").IgnoreError();
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_put()->set_key("/registry/clusterroles/admin");
+  EXPECT_FALSE(Await(Send(RequestKind::kTxn, txn, 0)).ok());
+  txn.add_compare()->set_key(kDefaultObjectsKey);
+  EXPECT_TRUE(Await(Send(RequestKind::kTxn, txn, 0)).ok());
+  const auto of_client = std::make_shared<Outcome::element_type>();
+  cluster_.member(0).whole().ProposeFor(
+      kv::auth::Caller::User("root", 1), RequestKind::kTxn, txn.SerializeAsString(),
+      [of_client](const auto& applied) { *of_client = applied.status(); });
+  EXPECT_TRUE(absl::IsResourceExhausted(Await(of_client)));
 }
 
 TEST_F(KindBlockTest, TakesNoResourceForACluster) {
