@@ -22,7 +22,8 @@ absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
     }
     keyring.previous = std::exchange(keyring.current, *keyring.next);
     keyring.next.reset();
-    if (!archive_keys.empty()) std::ranges::rotate(archive_keys, archive_keys.end() - 1);
+    if (!archive_keys.empty())
+      std::rotate(archive_keys.begin(), archive_keys.end() - 1, archive_keys.end());
   } else if (keyring.previous) {
     if (step != RotationStep::kFinish) {
       return absl::FailedPreconditionError("the next step for this keyring is --rotate=finish");
