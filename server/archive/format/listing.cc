@@ -78,4 +78,12 @@ absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
   return std::nullopt;
 }
 
+absl::StatusOr<std::optional<FileName>> FindNewestFile(Bucket& bucket, const std::string& series) {
+  PINTLE_ASSIGN_OR_RETURN(std::optional<FileName> segment, FindNewestSegment(bucket, series));
+  if (segment) return segment;
+  PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(bucket, series));
+  if (bases.files.empty()) return std::nullopt;
+  return bases.files.back();
+}
+
 }  // namespace pintle::server::archive

@@ -33,5 +33,8 @@ absl::StatusOr<ListedFiles> ListBases(Bucket& bucket, const std::string& series)
 // The last segment of the last directory that has any. It may be that of a clone.
 absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
                                                           const std::string& series);
+// That segment, or else the last base. nullopt: the series is deleted, although a bucket with
+// versions or a file system may still list its directories.
+absl::StatusOr<std::optional<FileName>> FindNewestFile(Bucket& bucket, const std::string& series);
 
 }  // namespace pintle::server::archive

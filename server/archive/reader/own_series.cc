@@ -33,13 +33,9 @@ absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string
                                     const std::vector<uint64_t>& settings_ids,
                                     const std::optional<BackupState>& begun_at) {
   const auto is_own = [&](uint64_t id) { return std::ranges::count(settings_ids, id) > 0; };
-  PINTLE_ASSIGN_OR_RETURN(std::optional<FileName> newest,
-                          FindNewestSegment(files.bucket(), series));
-  if (!newest) {
-    PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files.bucket(), series));
-    if (bases.files.empty()) return false;
-    newest = bases.files.back();
-  }
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> newest,
+                          FindNewestFile(files.bucket(), series));
+  if (!newest) return false;
   // A first timeline has its cluster's ID, so this needs neither the key nor an intact file.
   if (is_own(TimelineOfSeries(series).value_or(0))) return !begun_at;
   PINTLE_ASSIGN_OR_RETURN(const Contents contents, files.Read(PathOf(series, *newest)));

@@ -142,7 +142,7 @@ class PodRestore final : public net::HttpHandler {
     return RestoreIfAllAgree();
   }
 
-  // The path of each series' newest segment. A series begins with one.
+  // The path of each series' newest file.
   absl::StatusOr<std::vector<std::string>> EndsOfSeries() {
     if (!archive_) {
       PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(config_.archive.key_file));
@@ -152,11 +152,12 @@ class PodRestore final : public net::HttpHandler {
                                             .environment = installation_.launch.environment}));
       archive_.emplace(std::move(bucket), std::move(keys));
     }
-    PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> ends, archive::ListSeries(archive_->bucket()));
-    for (std::string& series : ends) {
+    PINTLE_ASSIGN_OR_RETURN(const auto all, archive::ListSeries(archive_->bucket()));
+    std::vector<std::string> ends;
+    for (const std::string& series : all) {
       PINTLE_ASSIGN_OR_RETURN(const auto newest,
-                              archive::FindNewestSegment(archive_->bucket(), series));
-      series = archive::PathOf(series, newest.value_or(archive::FileName()));
+                              archive::FindNewestFile(archive_->bucket(), series));
+      if (newest) ends.push_back(archive::PathOf(series, *newest));
     }
     return ends;
   }

@@ -209,7 +209,11 @@ absl::Status CheckArchiveIsEmpty(const Installation& machine, const ArchiveConfi
                                                .environment = machine.launch.environment,
                                                .retry_time = absl::Seconds(5)}));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> series, archive::ListSeries(*bucket));
-  if (series.empty()) return absl::OkStatus();
+  std::optional<archive::FileName> file;
+  for (auto each = series.begin(); !file && each != series.end(); ++each) {
+    PINTLE_ASSIGN_OR_RETURN(file, archive::FindNewestFile(*bucket, *each));
+  }
+  if (!file) return absl::OkStatus();
   plan.losses.push_back({"the archive holds a cluster, and the new one would not have its data",
                          "To bring it back, use `pintle snapshot restore` (docs/disasters.md). For "
                          "another cluster, give another --archive."});

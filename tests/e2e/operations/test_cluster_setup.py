@@ -73,7 +73,8 @@ class ClusterSetup(HostsTest):
     def test_three_commands_and_a_restore(self):
         m1, m2, m3 = hosts = self.hosts(1, 2, 3)
         self.assertIn("--role", m1.pintle("cluster", "create", f"--address={m1.address}", status=2))
-        (self.directory / "archive").mkdir()
+        for name in ("base", "log/00000001"):  # what a deletion can leave of a series
+            (self.directory / "archive" / "1f-0000002e" / name).mkdir(parents=True)
         flags = ("--role=control-plane", f"--archive={self.directory}/archive", "--tls-san=lb.example.com")
         join = m1.create(*flags)
         self.client_of(m1)
