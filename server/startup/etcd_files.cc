@@ -131,6 +131,7 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
     PINTLE_RETURN_IF_ERROR(converted);
   }
   PINTLE_ASSIGN_OR_RETURN(const raft::Index migrated_at, takeover::CheckOrigin(*files, etcd));
+  PINTLE_RETURN_IF_ERROR(takeover::MoveWalOutOfEtcdFiles(*files, etcd));
   return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, migrated_at)};
 }
 

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/storage/foreign_files.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal_witness.h"
 #include "server/storage/set_aside.h"
@@ -102,18 +103,6 @@ absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint
 constexpr char kUsedMark[] = "/used";
 constexpr char kUnmatchedPrefix[] = "set-aside-unmatched-";
 constexpr size_t kMaxUnmatched = 4;
-
-absl::Status CopyWal(FileSystem& files, const std::string& from, const std::string& to) {
-  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(to));
-  PINTLE_RETURN_IF_ERROR(MakeFolders(files, to));
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(from));
-  for (const std::string& name : names) {
-    if (!name.ends_with(".wal")) continue;
-    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, files.ReadWhole(from + "/" + name));
-    PINTLE_RETURN_IF_ERROR(WriteDurably(files, absl::StrCat(to, "/", name), bytes));
-  }
-  return absl::OkStatus();
-}
 
 // Tells a store that an outdated pointer precedes from an unfinished one. None precedes the first.
 // After a failure, the next start tries again.

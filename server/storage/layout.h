@@ -1,5 +1,5 @@
 // Whose files a data directory holds, and where they are (docs/formats/data-dir.md). No code
-// outside server/storage spells these paths. Only reads; any thread.
+// outside server/storage spells these paths. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,7 @@ inline constexpr char kAbstainsPath[] = "/member/abstains";
 inline constexpr char kUpgradeTimePath[] = "/member/upgrade_time";
 inline constexpr char kDamagePath[] = "/member/damage";
 inline constexpr char kLastBackupPath[] = "/member/last_backup";
+inline constexpr char kRestoredLatestPath[] = "/member/restored_latest";
 // Below --data-dir.
 inline constexpr char kEtcdSnapPath[] = "/member/snap";  // as a regular file, it keeps etcd out
 inline constexpr char kEtcdDatabasePath[] = "/member/snap/db";
@@ -59,11 +60,15 @@ struct Layout {
 };
 // `given`: --data-dir and --wal-dir.
 Layout Locate(FileSystem& files, const Place& given);
-// Where a migration puts Pintle's files.
+// Deleting etcd's member/ would take this --wal-dir with it, or a link on the way there.
+bool IsWalInEtcdFiles(const Place& etcd);
+// Where a migration puts Pintle's files, or where an earlier release has put them.
 Place Beside(const Place& etcd);
 
 // Whether that file of a WAL directory belongs to a WAL, Pintle's or etcd's.
 bool IsLogEntry(const std::string& name);
+// Durably replaces `to` with a directory of the WAL's segments.
+absl::Status CopyWal(FileSystem& files, const std::string& from, const std::string& to);
 // Or absent, or with only kRestoringPath and `ignored` entries. The error calls it `flag`.
 absl::Status CheckEmpty(FileSystem& files, const char* flag, const std::string& path,
                         absl::FunctionRef<bool(const std::string&)> ignored);

@@ -1,9 +1,11 @@
 #include "server/takeover/layout.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
 
 #include "absl/strings/str_format.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
@@ -68,6 +70,29 @@ absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string
   if (HasEtcdLog(files, data_dir))
     PINTLE_RETURN_IF_ERROR(set_aside(data_dir + storage::kEtcdWalPath));
   return set_aside(data_dir + storage::kEtcdSnapPath);
+}
+
+// The directory may be on another disk, so the files are copied. Removing the note commits that.
+absl::Status MoveWalOutOfEtcdFiles(storage::FileSystem& files, const Place& etcd) {
+  const Place own = Beside(etcd);
+  const auto identity = storage::IdentityIn(files, own.data_dir);
+  const std::string home = own.data_dir + storage::kLogPath;
+  std::error_code error;
+  if (own.wal_dir.empty() || !identity.ok() || !storage::IsWalInEtcdFiles(etcd) ||
+      std::filesystem::equivalent(own.wal_dir, home, error))
+    return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(
+      const auto claim,
+      storage::DataDir::Claim(files, own.data_dir, identity->of_log(), {}, own.wal_dir));
+  if (const absl::Status copied = storage::CopyWal(files, own.wal_dir, home); !copied.ok()) {
+    base::LogWarning("cannot move the WAL out of {}, so do not delete that: {}", own.wal_dir,
+                     copied.ToString());
+    return files.RemoveFolder(home);
+  }
+  PINTLE_RETURN_IF_ERROR(files.Remove(own.data_dir + storage::kLogPlacePath));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(own.data_dir + storage::kMemberPath));
+  base::LogInfo("moved the WAL out of etcd's files, to {}", home);
+  return files.RemoveFolder(own.wal_dir);
 }
 
 absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,

@@ -26,6 +26,10 @@ absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data
 // The same check; then moves etcd files without keys out of the guard's way.
 absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string& data_dir);
 
+// Up to release 1.3.0, a migration put Pintle's WAL into a --wal-dir inside etcd's member/. This
+// moves it into Pintle's own directory, and can be repeated after a crash.
+absl::Status MoveWalOutOfEtcdFiles(storage::FileSystem& files, const Place& etcd);
+
 // A durable rename.
 absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,
                            const std::string& to);

@@ -4,7 +4,7 @@
 //   <data-dir>/pintle/            ours, as docs/formats/data-dir.md has it
 //   <data-dir>/pintle/etcd*       which of etcd's databases it was made of (origin.h)
 //   <data-dir>/pintle.unfinished/ what is being made; begun anew after a crash
-//   <wal-dir>/pintle/             our log, with --wal-dir
+//   <wal-dir>/pintle/             our log, with a --wal-dir outside member/
 //
 // The member stays who it was: ids, term, vote, log. Store and log are made beside, synced, and
 // count with one rename. Members that stopped at different entries catch up by raft, as ever.

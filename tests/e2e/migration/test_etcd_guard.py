@@ -149,16 +149,38 @@ class GuardTest(ServerTest):
                 os.rename(self.path(name), f"{pintle.data_dir}/{name}")
         self.assertEqual(value(etcd.start()), "second")
 
-    def test_advice_keeps_a_wal_inside_member_and_lets_etcd_start(self):
+    def test_advice_lets_etcd_start(self):
         etcd, pintle = self.pair(tools_of("3.5"), wal_dir="/member/wal")
         put_and_stop(etcd, "old")
         put_and_stop(pintle, "new")
         os.remove(etcd.data_dir + "/member/outdated")  # as in a copy from before the migration
         os.rename(etcd.data_dir + "/member/snap/db.outdated", etcd.data_dir + "/member/snap/db")
-        self.fails(pintle, r"\(and \S+/proxy, to run etcd on it\).*leave \S+/member/wal/pintle in place")
-        for name in ("pintle", "member/wal/pintle", "proxy"):
-            os.rename(f"{etcd.data_dir}/{name}", self.path(name.replace("/", "-")))
+        self.fails(pintle, r"\(and \S+/proxy, to run etcd on it\)")
+        for name in ("pintle", "proxy"):
+            os.rename(f"{etcd.data_dir}/{name}", self.path(name))
         self.assertEqual(value(etcd.start()), "old")
+
+    def test_a_wal_directory_inside_member_can_be_deleted_with_it(self):
+        for release in ("this", "previous"):
+            etcd, pintle = self.pair(tools_of("3.5"), release, wal_dir="/member/wal")
+            put_and_stop(etcd, "old")
+            if release == "previous":  # it kept the WAL there, as this one does in any other directory
+                arguments = pintle.process.arguments
+                shutil.copytree(etcd.data_dir + "/member/wal", self.path("wal"))
+                pintle.process.arguments = [*arguments, "--wal-dir=" + self.path("wal")]
+                put_and_stop(pintle, "new", signal.SIGKILL)
+                os.rename(self.path("wal/pintle"), etcd.data_dir + "/member/wal/pintle")
+                pintle.process.arguments = arguments
+                self.assertEqual(value(pintle.start()), "new")
+            else:
+                pintle.start().put("key", "new")
+            shutil.rmtree(etcd.data_dir + "/member")
+            pintle.put("key", "newer")
+            pintle.process.stop(signal.SIGKILL)
+            self.assertEqual(value(pintle.start()), "newer")
+            pintle.stop()
+            roll_back(pintle)
+            self.assertEqual(value(etcd.start()), "newer")
 
     def test_etcd_has_run_in_an_unguarded_directory_of_an_earlier_release(self):
         etcd, pintle = self.pair(tools_of("3.5"))

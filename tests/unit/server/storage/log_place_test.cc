@@ -10,6 +10,7 @@
 #include <string>
 
 #include "server/storage/data_dir.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "tests/unit/server/storage/samples.h"
 
@@ -182,6 +183,29 @@ TEST_F(LogPlaceTest, BeforeTheFirstLogAnyFolderWillDo) {
   ASSERT_TRUE(DataDir::Claim(*files_, root_ + "/data", kClaimant, kFresh, root_ + "/wrong").ok());
   ASSERT_TRUE(Start("right").ok());
   Refused("wrong", "use --wal-dir=" + root_ + "/right");
+}
+
+TEST_F(LogPlaceTest, AMigrationKeepsTheWalOutOfWhatIsDeletedWithEtcdsFiles) {
+  const auto wal_of = [&](const std::string& data, const std::string& wal) {
+    return Beside({root_ + data, root_ + wal}).wal_dir;
+  };
+  fs::create_directories(root_ + "/data/member/wal");
+  fs::create_directories(root_ + "/disk");
+  fs::create_directory_symlink("data", root_ + "/alias");
+  fs::create_directory_symlink("data/member/wal", root_ + "/into");
+  fs::create_directory_symlink("../../disk", root_ + "/data/member/out");
+  fs::create_directory_symlink("data/member/out", root_ + "/through");
+  fs::create_directory_symlink("loop", root_ + "/loop");
+  for (const bool is_deleted : {false, true}) {
+    if (is_deleted) fs::remove_all(root_ + "/data/member");
+    for (const char* data : {"/data", "/alias/"}) {
+      for (const char* wal : {"/data/member/wal", "/alias/member/wal/", "/data/./member", "/into",
+                              "/data/member/out", "/through/wal"})
+        EXPECT_EQ(wal_of(data, wal), "") << data << " " << wal << " " << is_deleted;
+      for (const std::string wal : {"/disk", "/data/wal", "/data/members", "/loop"})
+        EXPECT_EQ(wal_of(data, wal), root_ + wal + "/pintle");
+    }
+  }
 }
 
 }  // namespace
