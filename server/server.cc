@@ -44,6 +44,7 @@
 #include "server/startup/etcd_files.h"
 #include "server/startup/file_limits.h"
 #include "server/startup/founding.h"
+#include "server/startup/grown_marker.h"
 #include "server/startup/keyring_check.h"
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
@@ -588,6 +589,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
                                                  : AvailableMemory(),
                    files.connections, static_cast<uint64_t>(config.max_request_bytes));
   options.member.founders = FoundersOf(config);
+  options.member.token = ComparedTokenOf(config);
+  options.member.note_members = GrownMarkerWriter(config);
   options.member.store.value_cache_bytes = memory.value_cache;
   options.member.store.memory_limit_bytes = static_cast<int64_t>(memory.total);
   options.member.hub.window_bytes = memory.watch_window;

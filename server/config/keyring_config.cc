@@ -1,7 +1,5 @@
 #include "server/config/keyring_config.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -120,8 +118,7 @@ void ApplyKeyring(Config& config, const keyring::Keyring& keyring) {
   config.implied.peers = config.initial_cluster.empty() &&
                          config.initial_advertise_peer_urls.empty() &&
                          (config.listen_peer_urls.empty() || KeepsMemberList(config, keyring));
-  if (config.implied.peers &&
-      (keyring.members.size() > 1 || access(GrownMarkerPath(config).c_str(), F_OK) != 0)) {
+  if (config.implied.peers) {
     for (const auto& [name, hosts] : keyring.members)
       config.initial_cluster.push_back({name, {PeerUrlOf(hosts.front())}});
   }

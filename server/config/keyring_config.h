@@ -12,8 +12,7 @@ namespace pintle::server {
 
 // Before defaults are filled in.
 void ApplyKeyring(Config& config, const keyring::Keyring& keyring);
-// A keyring that lists one member lets it found a cluster without asking anybody. This file beside
-// it says that the cluster has grown, so that an empty data directory is a lost disk.
+// Beside the keyring (server/startup/grown_marker.h).
 std::string GrownMarkerPath(const Config& config);
 // Gives the member this name and these hosts, of which it advertises the first, as far as the
 // settings have left that to the keyring.

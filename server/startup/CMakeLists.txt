@@ -8,6 +8,7 @@ pintle_sources(pintle_server
     etcd_files.cc
     file_limits.cc
     founding.cc
+    grown_marker.cc
     memory_limits.cc
     keyring_check.cc
     known_data.cc

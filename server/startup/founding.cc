@@ -19,11 +19,13 @@
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/archive/reader/own_series.h"
+#include "server/keyring/keyring.h"
 #include "server/logging/logging.h"
 #include "server/replica/clock.h"
 #include "server/replica/membership/founding.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/peer_join.h"
+#include "server/startup/grown_marker.h"
 #include "server/startup/listeners.h"
 #include "server/startup/notify.h"
 #include "server/storage/layout.h"
@@ -35,7 +37,7 @@ namespace {
 constexpr char kFoundingAdvice[] =
     "To bring back a lost cluster, run `pintle snapshot restore` on each member, with `--at "
     "latest` or a backup. To start an empty cluster on purpose, run `pintle member start-empty` on "
-    "each.";
+    "each, or give them a new --initial-cluster-token.";
 
 std::string EmptyStartPath(const Config& config) {
   return config.data_dir + storage::kStartEmptyPath;
@@ -85,6 +87,15 @@ class ArchiveSearch {
   absl::Time next_attempt_ = absl::InfinitePast();
   std::string obstacle_;
 };
+
+std::string GrowthObstacle(const Config& config) {
+  const std::optional<std::string> marker = FindGrownMarker(config);
+  if (!marker) return "";
+  return absl::StrCat(*marker,
+                      " shows that this member's cluster has grown. If its disk exists, mount it. "
+                      "If other members run, stop this one and run `pintle member replace "
+                      "--endpoint URL` here");
+}
 
 // An error: etcd listens there, and may have data.
 absl::StatusOr<std::vector<replica::FounderResponse>> AskOtherFounders(
@@ -148,7 +159,8 @@ bool WouldFoundCluster(const Config& config) {
 absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const FoundingOptions& options) {
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
   const Membership membership = InitialMembership(config);
-  const replica::Founder self{membership.cluster_id, membership.self, options.restores};
+  const replica::Founder self{membership.cluster_id, membership.self, options.restores,
+                              ComparedTokenOf(config)};
   std::unique_ptr<replica::FounderPort> port;
   if (membership.members.size() > 1) {
     port = std::make_unique<replica::FounderPort>(
@@ -156,10 +168,14 @@ absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const Foundin
     PINTLE_RETURN_IF_ERROR(port->Listen());
   }
   ArchiveSearch archive(options.archive, SettingsIdsOf(config));
+  const std::string growth = GrowthObstacle(config);
   for (FoundingLog log;;) {
-    const std::string& obstacle = archive.Poll();
+    const std::string& obstacle = growth.empty() ? archive.Poll() : growth;
     if (obstacle.empty() && port != nullptr) port->SayNoData();
-    PINTLE_ASSIGN_OR_RETURN(const auto responses, AskOtherFounders(config, options));
+    std::vector<replica::FounderResponse> responses;
+    if (options.awaits_members || !obstacle.empty()) {
+      PINTLE_ASSIGN_OR_RETURN(responses, AskOtherFounders(config, options));
+    }
     const absl::StatusOr<replica::Founding> founding = DecideFounding(self, responses);
     if (absl::IsFailedPrecondition(founding.status())) return founding.status();
     // The archive of a cluster that is running is no reason to keep one of its members out.
@@ -185,9 +201,12 @@ absl::Status GuardFounding(const Config& config, bool is_unattended,
         "If its disk exists, mount it. Otherwise run `pintle cluster join ADDRESS` with a running "
         "member's address or, if all are lost, `pintle snapshot restore`.");
   }
-  if ((is_unattended || !config.keyring.empty()) && WouldFoundCluster(config)) {
+  FoundingOptions waiting = options;
+  waiting.awaits_members = is_unattended || !config.keyring.empty();
+  if (WouldFoundCluster(config) &&
+      (waiting.awaits_members || options.archive != nullptr || FindGrownMarker(config))) {
     PINTLE_RETURN_IF_ERROR(TryListening(config));
-    PINTLE_RETURN_IF_ERROR(AwaitFounding(config, options).status());
+    PINTLE_RETURN_IF_ERROR(AwaitFounding(config, waiting).status());
   }
   const auto files = storage::MakePosixFileSystem();
   const std::string request = EmptyStartPath(config);
@@ -207,6 +226,16 @@ absl::Status RequestEmptyStart(const Config& config) {
   // The member may run as another user, or may have taken the request already.
   if (chmod(path.c_str(), 0644) == 0 || errno == ENOENT) return absl::OkStatus();
   return absl::ErrnoToStatus(errno, path);
+}
+
+uint64_t ComparedTokenOf(const Config& config) {
+  const std::string& token = config.initial_cluster_token;
+  if (token == Config().initial_cluster_token) return replica::kDefaultToken;
+  if (!config.keyring.empty()) {
+    const absl::StatusOr<keyring::Keyring> keys = keyring::ReadKeyring(config.keyring);
+    if (!keys.ok() || keys->cluster_token == token) return replica::kKeyringToken;
+  }
+  return std::max(base::Hash64(token, 0), replica::kKeyringToken + 1);
 }
 
 std::vector<uint64_t> SettingsIdsOf(const Config& config) {

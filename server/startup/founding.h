@@ -1,6 +1,7 @@
 // What a member with an empty data directory waits for before it founds a cluster: every other
-// initial member must say that it has no data, and the archive must not hold this cluster
-// (docs/decisions/0039-founding.md). It creates no data meanwhile. Blocks; the initial thread.
+// initial member must say that it has no data, and neither the archive nor a marker may show an
+// earlier cluster (docs/decisions/0039-founding.md). It creates no data meanwhile. Blocks; the
+// initial thread.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,7 @@ struct FoundingOptions {
   Wait wait;
   std::shared_ptr<const archive::ArchiveFiles> archive{};  // null: none is checked
   bool restores = false;                                   // as in replica::Founder
+  bool awaits_members = true;  // false: they are asked only if an earlier cluster has left a trace
 };
 
 // The member has no data, and its settings make it an initial member.
@@ -35,8 +37,8 @@ struct FoundingPermit {
 // FAILED_PRECONDITION: the cluster exists, and does not expect a member without data.
 absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const FoundingOptions& options);
 
-// Before every start. With etcd's flags alone, a majority founds a cluster at once, as installers
-// expect; a member with a keyring, or an unattended one, first awaits the founding.
+// Before every start. With etcd's flags alone, a majority founds a cluster, as installers expect; a
+// member with a keyring, or an unattended one, first awaits all the others.
 absl::Status GuardFounding(const Config& config, bool is_unattended,
                            const FoundingOptions& options);
 
@@ -45,6 +47,8 @@ absl::Status GuardFounding(const Config& config, bool is_unattended,
 absl::Status RequestEmptyStart(const Config& config);
 bool IsEmptyStartRequested(const Config& config);
 
+// How the member names its --initial-cluster-token to others (replica/membership/member_ids.h).
+uint64_t ComparedTokenOf(const Config& config);
 // For archive::Origin. With Config::restore_id, the last one stands for that.
 std::vector<uint64_t> SettingsIdsOf(const Config& config);
 // For replica::MemberOptions. Empty if the cluster came from etcd's files.

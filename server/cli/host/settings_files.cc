@@ -18,6 +18,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/config/config_file.h"
 #include "server/config/keyring_config.h"
+#include "server/startup/grown_marker.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
@@ -80,7 +81,9 @@ void PlanGrownMarker(const Installation& installation, Plan& plan) {
     return;
   plan.steps.push_back(
       {absl::StrCat("write ", path, ", so that the keyring founds no second cluster"),
-       [&installation, path] { return WriteSettingsFile(installation, path, ""); }});
+       [&installation, path] {
+         return WriteSettingsFile(installation, path, GrownMarkerText(installation.config));
+       }});
 }
 
 JoinRecord RecordOf(const Installation& installation, const std::string& name,

@@ -15,7 +15,9 @@
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
 #include "server/config/join_record.h"
+#include "server/replica/membership/member_ids.h"
 #include "server/serve.h"
+#include "server/startup/founding.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
@@ -33,6 +35,16 @@ bool HasMissedRestore(const Config& config, const Survey& survey) {
   return !own || (!own->is_pending() && own->id != timelines.front().timeline.id);
 }
 
+// AwaitFounding has the last word on that.
+bool MayMeanNewCluster(const Config& config, const Survey& survey) {
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const Membership meant = InitialMembership(config);
+  const auto is_listed = [&](const auto& each) { return survey.Find(each.id) != nullptr; };
+  return WouldFoundCluster(config) && !timelines.empty() && survey.cluster_id != meant.cluster_id &&
+         replica::IsNewToken(ComparedTokenOf(config), timelines.front().token) &&
+         std::ranges::none_of(meant.members, is_listed);
+}
+
 // Replaces the member if the cluster has removed it, or knows it with data that is gone. Returns
 // the configuration to start with.
 absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector,
@@ -47,7 +59,7 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   const std::vector<std::string> others =
       is_pod ? OtherPodUrls(config) : OtherPeerUrls(config, urls);
   const absl::StatusOr<Survey> survey = TakeSurvey(connector, others, is_pod ? 0 : cluster_id);
-  if (!survey.ok() || config.force_new_cluster) return config;
+  if (!survey.ok() || config.force_new_cluster || MayMeanNewCluster(config, *survey)) return config;
   const bool has_missed_restore = is_pod && HasMissedRestore(config, *survey);
   if (identity && survey->cluster_id != cluster_id && !has_missed_restore) return config;
   const MemberReport* own = survey->FindByUrls(urls);
@@ -72,7 +84,8 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
       Plan plan, PlanJoin(installation, connector,
                           {.replaced = config.name, .peer_urls = others, .check_address = false}));
   plan.notes.clear();
-  PINTLE_RETURN_IF_ERROR(Execute(plan, {.confirmed = true}));
+  PINTLE_RETURN_IF_ERROR(
+      Execute(plan, {.confirmed = true, .accepts_loss = config.accept_data_loss}));
   PINTLE_RETURN_IF_ERROR(UseJoinRecord(config, std::nullopt));
   return config;
 }

@@ -45,6 +45,7 @@ absl::Status PeerDirectory::Start(bool knows_voters) {
   }
   if (list->feature_level > options.feature_level)
     return absl::FailedPreconditionError(TooOldMessage(list->feature_level, options.feature_level));
+  if (options.note_members) options.note_members(list->members);
   deps_.transport.SetPeers(Peers());
   return absl::OkStatus();
 }
@@ -53,6 +54,7 @@ void PeerDirectory::MembersChanged() {
   Save();
   deps_.transport.SetPeers(Peers());
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  if (deps_.options.note_members) deps_.options.note_members(list->members);
   NoteOwnRole(*list);
   if (list->WasRemoved(deps_.options.member_id)) {
     base::FaultPoint("member.was_removed");

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -56,6 +57,9 @@ struct MemberOptions {
   // The IDs of the initial members, if the cluster may have been founded on empty data directories
   // (timelines/refounding.h).
   std::vector<uint64_t> founders;
+  uint64_t token = 0;  // of its settings (membership/member_ids.h)
+  // Gets the members at the start and after each change, on the apply thread. May be null.
+  std::function<void(const std::vector<ClusterMember>&)> note_members;
   std::vector<std::string> peer_urls;  // this member's, until it knows better
   // What this member tells the others about itself.
   std::string name;

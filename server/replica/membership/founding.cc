@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "server/replica/membership/member_ids.h"
 #include "server/replica/membership/member_list.h"
 
 namespace pintle::server::replica {
@@ -40,6 +41,15 @@ absl::Status CheckFounderIsExpected(const Founder& self, const std::string& peer
       "first run `pintle member recover` on a member that has the data.");
 }
 
+// A member that has joined later may lack its cluster's token, so a shared ID overrules that.
+bool IsOfEarlierToken(const Founder& self, const std::vector<FounderResponse>& others,
+                      const MemberListResponse& response) {
+  if (!response.facts || !IsNewToken(self.token, response.token)) return false;
+  const auto is_listed = [&](uint64_t id) { return response.facts->list.Find(id) != nullptr; };
+  return response.facts->cluster_id != self.cluster_id && !is_listed(self.id) &&
+         std::ranges::none_of(others, is_listed, &FounderResponse::id);
+}
+
 // Then the members that may still start without data cannot form a quorum among themselves.
 bool MajorityHasStarted(const MemberList& list, const std::vector<FounderResponse>& others) {
   const auto awaited = 1 + std::ranges::count_if(others, [&](const FounderResponse& other) {
@@ -59,6 +69,8 @@ absl::StatusOr<Founding> DecideFounding(const Founder& self,
     if (!other.body.ok()) {
       undecided.push_back(absl::StrCat(other.name, " does not respond (",
                                        std::string(other.body.status().message()), ")"));
+    } else if (IsOfEarlierToken(self, others, *other.body)) {
+      continue;  // it has no data of the cluster that is meant
     } else if (const std::optional<JoinFacts>& facts = other.body->facts) {
       PINTLE_RETURN_IF_ERROR(CheckFounderIsExpected(self, other.name, *facts));
       has_started = has_started || MajorityHasStarted(facts->list, others);

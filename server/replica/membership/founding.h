@@ -17,6 +17,7 @@ namespace pintle::server::replica {
 struct MemberListResponse {
   std::optional<JoinFacts> facts{};
   bool has_no_data = false;
+  uint64_t token = 0;  // member_ids.h
 };
 
 struct Founder {
@@ -24,6 +25,7 @@ struct Founder {
   uint64_t id = 0;
   // It is about to be restored from a backup, like the others, which may have finished already.
   bool restores = false;
+  uint64_t token = 0;  // member_ids.h
 };
 
 // Of one other initial member.

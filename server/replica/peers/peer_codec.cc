@@ -166,6 +166,7 @@ std::string EncodeMemberListResponse(const MemberListResponse& response, std::st
   PeerMessage message;
   pintlepb::MemberListResponse& out = *message.mutable_member_list();
   out.set_has_no_data(response.has_no_data);
+  out.set_token(response.token);
   if (response.facts) {
     ToProto(response.facts->list, *out.mutable_list());
     out.set_cluster_id(response.facts->cluster_id);
@@ -180,7 +181,7 @@ bool DecodeMemberListResponse(const Frame& frame, MemberListResponse& response) 
   PeerMessage message;
   if (!DecodeFrame(frame, message) || !message.has_member_list()) return false;
   const pintlepb::MemberListResponse& in = message.member_list();
-  response = {.has_no_data = in.has_no_data()};
+  response = {.has_no_data = in.has_no_data(), .token = in.token()};
   if (!in.has_list()) return true;
   response.facts = JoinFacts{in.cluster_id(), raft::Index(in.applied_index()), {}};
   return FromProto(in.list(), response.facts->list);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "server/replica/membership/member_ids.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -36,6 +37,20 @@ bool ListsShareDataDir(const Standing& a, const Standing& b) {
   return std::ranges::any_of(a.listed, [&](const Listed& each) {
     return each.data_dir != 0 && std::ranges::count(b.listed, each.data_dir, &Listed::data_dir) > 0;
   });
+}
+
+// A member that has joined later may lack its cluster's token, so a shared ID overrules that.
+bool HasNewToken(const Standing& side, const Standing& other) {
+  const auto is_shared = [&](const Listed& each) { return ListedById(other, each.id) != nullptr; };
+  if (side.cluster_id == other.cluster_id || std::ranges::any_of(side.listed, is_shared))
+    return false;
+  if (other.token != kUnknownToken) return IsNewToken(side.token, other.token);
+  // Release 1.3.0 names no token, but its settings give another ID for the same address.
+  return IsNewToken(side.token, kDefaultToken) &&
+         std::ranges::any_of(side.listed, [&](const Listed& each) {
+           const Listed* there = ListedInPlaceOf(other, each);
+           return each.is_founder && there != nullptr && there->is_founder;
+         });
 }
 
 // `side` is a cluster of its founding's own timeline, and waits for a member that has run in
@@ -94,7 +109,7 @@ bool ListsOtherDataDir(const Standing& side, const Standing& other) {
 bool WasFoundedWithout(const Standing& side, const Standing& other) {
   const Listed self = OwnEntryOf(side);
   if (!side.is_complete || side.timeline.kind != Timeline::Kind::kFirst || !self.is_founder ||
-      !other.is_complete || ListsShareDataDir(side, other))
+      !other.is_complete || ListsShareDataDir(side, other) || HasNewToken(side, other))
     return false;
   const Listed* place = ListedInPlaceOf(side, OwnEntryOf(other));
   if (place == nullptr) {

@@ -21,7 +21,8 @@ namespace pintle::server::replica {
 std::vector<Standing::Listed> SummaryOf(const MemberList& list,
                                         const std::vector<uint64_t>& founders);
 
-// `side` was founded without `other`'s member, which has the data of another founding.
+// `side` was founded without `other`'s member, which has the data of another founding. Never if a
+// new --initial-cluster-token has said that this is meant.
 bool WasFoundedWithout(const Standing& side, const Standing& other);
 // In either direction.
 bool IsRefounding(const Standing& a, const Standing& b);

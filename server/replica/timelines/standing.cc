@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "proto/parse.h"
 #include "proto/pintle/peer.pb.h"
+#include "server/replica/membership/member_ids.h"
 #include "server/replica/previous_release/timeline_writes.h"
 #include "server/replica/timelines/refounding.h"
 
@@ -23,7 +24,8 @@ uint32_t FlagsOf(const Standing& standing) {
   const auto bit = [](bool set, Message::Flag flag) -> uint32_t { return set ? flag : 0; };
   return bit(standing.is_complete, Message::COMPLETE) | bit(standing.is_alone, Message::ALONE) |
          bit(standing.in_step, Message::IN_STEP) | bit(standing.is_settled, Message::SETTLED) |
-         bit(standing.run.has_value(), Message::HAS_RUN) | Message::HAS_AGE;
+         bit(standing.run.has_value(), Message::HAS_RUN) | Message::HAS_AGE |
+         bit(standing.restored_latest, Message::RESTORED_LATEST);
 }
 
 uint64_t MillisOf(absl::Duration duration) {
@@ -49,10 +51,34 @@ bool EndsInRefutedTerm(const Standing& side, const Standing& other) {
   return other.refuted_term != raft::Term{} && side.last_term == other.refuted_term;
 }
 
+// The ID of a member that had joined follows from no settings, so its restore gives it another.
+bool HasTakenPlaceOf(const Standing& restored, const Standing& source, uint64_t id) {
+  const auto old = std::ranges::find(source.listed, id, &Standing::Listed::id);
+  return old != source.listed.end() && old->address != 0 &&
+         !IsNewToken(restored.token, source.token) &&
+         std::ranges::any_of(restored.listed, [&](const Standing::Listed& each) {
+           return each.is_founder && each.address == old->address;
+         });
+}
+
+// An address alone proves nothing, since a stranger may have got it.
+bool ComesFromClusterOf(const Standing& restored, const Standing& source) {
+  if (restored.timeline.kind == Timeline::Kind::kFirst) return false;
+  if (restored.timeline.former_cluster == source.cluster_id) return true;
+  // This also holds for a backup of etcd, which names no cluster. Members with different keyrings
+  // never get as far as a handshake.
+  if (restored.token == source.token && restored.token >= kKeyringToken) return true;
+  const std::vector<Timeline::Ancestor> lineage = source.lineage();
+  return std::ranges::any_of(restored.timeline.ancestors, [&](const Timeline::Ancestor& each) {
+    return std::ranges::count(lineage, each.id, &Timeline::Ancestor::id) > 0;
+  });
+}
+
 // Without the members that the newer timeline has taken or stopped.
 bool KeepsMajority(const Standing& older, const Standing& newer, const Circumstances& known) {
   const auto left = std::ranges::count_if(older.voters, [&](uint64_t id) {
-    return std::ranges::count(newer.voters, id) == 0 && !known.stopped.contains(id);
+    return std::ranges::count(newer.voters, id) == 0 && !known.stopped.contains(id) &&
+           (older.cluster_id == newer.cluster_id || !HasTakenPlaceOf(newer, older, id));
   });
   return 2 * static_cast<size_t>(left) > older.voters.size();
 }
@@ -158,6 +184,7 @@ pintlepb::Standing ToProto(const Standing& standing) {
     listed.set_is_founder(standing.listed[i].is_founder);
   }
   if (standing.data_age) out.set_data_age_ms(MillisOf(*standing.data_age));
+  out.set_token(standing.token);
   return out;
 }
 
@@ -177,6 +204,8 @@ bool FromProto(const pintlepb::Standing& in, Standing& standing) {
               .rival = in.rival(),
               .round = in.round(),
               .age = millis(has(Message::HAS_AGE) ? in.age_ms() : in.run_ms())};
+  standing.token = in.token();
+  standing.restored_latest = has(Message::RESTORED_LATEST);
   standing.last_term = raft::Term(in.last_term());
   standing.refuted_term = raft::Term(in.refuted_term());
   if (!in.peer_url().empty())
@@ -237,12 +266,16 @@ WriteCount WritesOnlyIn(const Standing& side, const Standing& other) {
   return WritesOnlyIn(side.epochs.chain, other.epochs.chain);
 }
 
-// A restore with another member list changes the cluster's ID, but not the IDs of the members that
-// stay. With another token it changes both, and makes a cluster of its own.
+// A restore with another member list changes the cluster's ID, but the members that stay keep their
+// IDs or their addresses. With another token it makes a cluster of its own.
 bool AreRelated(const Standing& a, const Standing& b) {
   const auto replaces = [](const Standing& restored, const Standing& source) {
-    return restored.timeline.former_cluster == source.cluster_id &&
-           std::ranges::count(source.voters, restored.member.id) > 0;
+    const auto is_taken = [&](const Standing::Listed& each) {
+      return HasTakenPlaceOf(restored, source, each.id);
+    };
+    return ComesFromClusterOf(restored, source) &&
+           (std::ranges::count(source.voters, restored.member.id) > 0 ||
+            std::ranges::any_of(source.listed, is_taken));
   };
   return a.cluster_id == b.cluster_id || replaces(a, b) || replaces(b, a) || IsRefounding(a, b);
 }

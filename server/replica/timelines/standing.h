@@ -64,6 +64,8 @@ struct Standing {
   // Since the member started without data. Unlike `age`, it includes the time around reboots.
   // nullopt: an earlier release or another program has created the data, or a clock has gone back.
   std::optional<absl::Duration> data_age{};
+  uint64_t token = 0;            // with which this data first ran (membership/member_ids.h)
+  bool restored_latest = false;  // its restore was meant to give the archive's newest state
 
   // The newest entry that is known to be committed.
   raft::EntryId committed() const { return std::max(epochs.last(), history.last()); }

@@ -26,7 +26,11 @@ constexpr absl::Duration kMaxSavesAhead = absl::Seconds(80);
 
 StandingFile::StandingFile(storage::FileSystem& files, const std::string& data_dir,
                            const Clock& clock, StoreMailbox& mailbox)
-    : files_(files), path_(data_dir + storage::kStandingPath), clock_(clock), mailbox_(mailbox) {}
+    : files_(files),
+      path_(data_dir + storage::kStandingPath),
+      restored_latest_(files.Exists(data_dir + storage::kRestoredLatestPath)),
+      clock_(clock),
+      mailbox_(mailbox) {}
 
 Standing StandingFile::Load() {
   const std::string text = files_.Exists(path_) ? files_.ReadWhole(path_).value_or("") : "";
@@ -45,7 +49,14 @@ Standing StandingFile::Load() {
   }
   if (since < absl::ZeroDuration()) standing.data_age.reset();
   if (standing.data_age) *standing.data_age += since;
+  first_token_ = standing.token;
   return saved_ = standing;
+}
+
+void StandingFile::AddBeginning(uint64_t token, Standing& standing) const {
+  standing.token = first_token_ != 0 ? first_token_ : token;
+  standing.restored_latest =
+      restored_latest_ && standing.timeline.kind == Timeline::Kind::kRestored;
 }
 
 bool StandingFile::IsDue(const Standing& standing) const {

@@ -24,6 +24,9 @@ class StandingFile {
   // Empty if the file is missing or corrupt. The age includes the time since the file was written,
   // unless the machine has rebooted. The data's age then takes that time from the wall clock.
   Standing Load();
+  // After Load, and from any thread: adds what is known about the data's beginning. `token` is that
+  // of the settings, which counts only if the file has none.
+  void AddBeginning(uint64_t token, Standing& standing) const;
   // Every tick. Writes in the background if something has changed, and so never when idle.
   void Update(const Standing& standing);
 
@@ -32,9 +35,11 @@ class StandingFile {
 
   storage::FileSystem& files_;
   const std::string path_;
+  const bool restored_latest_;
   const Clock& clock_;
   StoreMailbox& mailbox_;
 
+  uint64_t first_token_ = 0;
   Standing saved_;
   absl::Time saved_at_ = absl::InfinitePast();
   raft::EntryId committed_;  // at the last tick

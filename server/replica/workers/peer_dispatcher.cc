@@ -93,7 +93,8 @@ void PeerDispatcher::OnMemberChange(const pintlepb::PeerRequest& request, Respon
 MemberListResponse PeerDispatcher::OnMemberListRequest() {
   const raft::Index applied = deps_.apply_progress.applied_index();
   if (!deps_.cluster.recorded()) return {.has_no_data = deps_.lifecycle.is_blank_founder()};
-  return {.facts = JoinFacts{deps_.options.cluster_id, applied, *deps_.cluster.list()}};
+  return {.facts = JoinFacts{deps_.options.cluster_id, applied, *deps_.cluster.list()},
+          .token = deps_.timelines.standing().token};
 }
 
 std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {

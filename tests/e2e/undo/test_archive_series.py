@@ -36,6 +36,7 @@ class Series(ArchiveTest):
         put(self.cluster, "precious")
         self.cluster.stop()
         shutil.rmtree(self.cluster.data_dir(0))
+        self.pintle("member", "start-empty", "--yes")
         self.cluster.start()
         self.wait_finding("archive", f"another cluster has written to the archive's location: {lost}")
         self.assertNotEqual(self.wait_archived(1)["series"], lost)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/replica/membership/member_ids.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/replica/timelines/refounding.h"
 
@@ -76,6 +77,23 @@ TEST(DecideFounding, AdmitsALateMemberOnlyIfTheEmptyOnesAreAMinority) {
   EXPECT_EQ(DecideAfter(none, restored, /*restores=*/true).value(), Founding::kNewCluster);
 }
 
+TEST(DecideFounding, TakesAClusterOfAnEarlierTokenForNoData) {
+  const auto decide = [](uint64_t own_token, uint64_t token, uint64_t first_id) {
+    MemberListResponse old = ResponseWith(ListWith({{first_id, 11}, {12, 12}, {13, 13}}), 8);
+    old.token = token;
+    return DecideFounding({.cluster_id = kFoundedCluster, .id = 1, .token = own_token},
+                          {{2, "m2", old}, {3, "m3", old}})
+        .ok();
+  };
+  EXPECT_TRUE(decide(100, 200, 11));
+  EXPECT_TRUE(decide(100, kKeyringToken, 11));
+  EXPECT_FALSE(decide(100, 100, 11));
+  EXPECT_FALSE(decide(100, kUnknownToken, 11));
+  EXPECT_FALSE(decide(kDefaultToken, 200, 11));
+  EXPECT_FALSE(decide(kKeyringToken, 200, 11));
+  EXPECT_FALSE(decide(100, kDefaultToken, 1)) << "member 1 has got its ID from this token";
+}
+
 Standing StandingIn(const MemberList& list, uint64_t id, bool in_step,
                     uint64_t cluster_id = kFoundedCluster) {
   Standing standing{.cluster_id = cluster_id,
@@ -112,6 +130,52 @@ TEST(Refounding, StopsTheNewClusterWhateverTheOlderOneHasBeenThrough) {
     EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
     EXPECT_EQ(Judge(older, fresh, {}), Verdict::kOtherYields);
   }
+}
+
+TEST(Refounding, IsMeantWithANewToken) {
+  const MemberList list = ListWith({{11, 11}, {12, 12}, {13, 13}});
+  Standing older = StandingIn(list, 13, false, /*cluster_id=*/8);
+  Standing fresh = Refounded();
+  const auto is_refounding = [&](uint64_t fresh_token, uint64_t older_token) {
+    fresh.token = fresh_token;
+    older.token = older_token;
+    return IsRefounding(fresh, older);
+  };
+  EXPECT_FALSE(is_refounding(100, 200));
+  EXPECT_FALSE(is_refounding(100, kDefaultToken));
+  EXPECT_TRUE(is_refounding(100, 100)) << "the older members may have moved";
+  EXPECT_TRUE(is_refounding(kDefaultToken, 200));
+  EXPECT_TRUE(is_refounding(100, kUnknownToken));
+  older.listed = SummaryOf(list, {11, 12, 13});
+  EXPECT_FALSE(is_refounding(100, kUnknownToken)) << "its settings give other IDs";
+  older = StandingIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8);
+  EXPECT_TRUE(is_refounding(100, kDefaultToken)) << "member 13 has joined without the token";
+}
+
+// Member 13 had joined. Its settings give it the ID 3.
+TEST(RestoredMember, TakesThePlaceOfTheMemberAtItsAddress) {
+  Standing old = StandingIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 1, true);
+  Standing restored = StandingIn(ListWith({{3, 23}}), 3, true, /*cluster_id=*/8);
+  restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
+  restored.is_alone = true;
+  restored.age = absl::Minutes(1);
+  old.token = restored.token = kDefaultToken;
+  EXPECT_FALSE(AreRelated(old, restored)) << "it may be a stranger";
+  old.token = restored.token = kKeyringToken;
+  EXPECT_TRUE(AreRelated(old, restored));
+  old.token = restored.token = kDefaultToken;
+  restored.timeline.ancestors = {{.id = 10}, {.id = kFoundedCluster}};
+  ASSERT_TRUE(AreRelated(old, restored) && AreRelated(restored, old));
+
+  old.run = ServingRun{.length = absl::Seconds(1)};
+  EXPECT_EQ(Judge(old, restored, {}), Verdict::kOwnYields);
+  old.run->length = absl::Hours(1);
+  EXPECT_EQ(Judge(restored, old, {}), Verdict::kOwnYields);
+  old.voters = {1, 13};
+  EXPECT_EQ(Judge(restored, old, {}), Verdict::kApart) << "the old side has no majority left";
+
+  restored.token = 100;
+  EXPECT_FALSE(AreRelated(old, restored));
 }
 
 TEST(Refounding, StopsALoneFounderWhoseEarlierClusterHasGrown) {
