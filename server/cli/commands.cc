@@ -37,7 +37,7 @@ constexpr Command kCommands[] = {
      "With the same list and token, it can run on all machines in any order. The first in the "
      "list\n"
      "waits until all others have said that they have no data. If they have a cluster, it joins."},
-    {"cluster join", ClusterCommand, kMembership | kMayBeStopped | kLogsIn,
+    {"cluster join", ClusterCommand, kMembership | kMayBeStopped | kLogsIn | kMayLoseData,
      "Fetch the cluster's keyring and settings, and make this machine a member",
      "10.0.0.1 --token-file token",
      "It replaces a member that had this machine's address or name, unless that responds."},
@@ -54,10 +54,12 @@ constexpr Command kCommands[] = {
      "3f9a1c2e\n--all"},
     {"member", nullptr, 0, "Add, replace or remove a member; recover from quorum loss", "",
      "Each command checks before it acts, and can be repeated after an interruption."},
-    {"member add", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn | kHasEndpoint,
+    {"member add", MemberJoinCommand,
+     kMembership | kMayBeStopped | kLogsIn | kHasEndpoint | kMayLoseData,
      "Make this machine a member", "m4=10.0.0.4",
      "The machine needs a member's /etc/pintle. `pintle cluster join` also fetches that."},
-    {"member replace", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn | kHasEndpoint,
+    {"member replace", MemberJoinCommand,
+     kMembership | kMayBeStopped | kLogsIn | kHasEndpoint | kMayLoseData,
      "Make this machine a member in place of a lost one", "\nm4=10.0.0.4\nm3 m4=10.0.0.4"},
     {"member remove", MemberRemoveCommand, kMembership | kByKeyring | kLogsIn | kMayLoseData,
      "Remove a member from the cluster", "m3"},

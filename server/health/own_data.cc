@@ -1,11 +1,24 @@
 #include "server/health/own_data.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "base/shell_word.h"
 #include "server/replica/member/member.h"
 
 namespace pintle::server::health {
+namespace {
+
+// Null for a backup, which has yet to be restored.
+const replica::Epoch* RestoreEpochOf(const Successor& successor) {
+  const replica::Epoch* last = nullptr;
+  for (const replica::Epoch& each : successor.epochs.epochs) {
+    if (successor.is_running && each.reason == replica::Epoch::Reason::kRestore) last = &each;
+  }
+  return last;
+}
+
+}  // namespace
 
 OwnData ReadOwnData(storage::FileSystem& files, const std::string& data_dir) {
   const auto identity = storage::IdentityIn(files, data_dir);
@@ -66,6 +79,11 @@ Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data) {
   cluster.epochs = timelines.front().epochs.chain;
   // Comparing entries also finds a fork within an epoch, as after a memory image was resumed twice.
   cluster.is_running = !(data.has_yielded() && data.meeting->is_fork());
+  cluster.is_latest =
+      cluster.is_running && std::ranges::any_of(survey.members, [&](const MemberReport& each) {
+        return each.details() != nullptr && each.details()->standing.restored_latest &&
+               each.details()->standing.timeline.id == timelines.front().timeline.id;
+      });
   if (cluster.is_running)
     cluster.timelines =
         previous_release::RecordOfCluster(survey, timelines.front(), *data.identity);
@@ -97,6 +115,26 @@ replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory&
   if (own.epochs.empty() || successor.epochs.empty())
     return WritesOnlyIn(own.timelines.lineage, successor.timelines.lineage);
   return WritesOnlyIn(own.epochs, successor.epochs);
+}
+
+int64_t WritesAfterLatest(const Successor& successor, const replica::EpochChain& own) {
+  const replica::Epoch* const restore = RestoreEpochOf(successor);
+  const replica::Relation relation = Compare(own, successor.epochs);
+  if (!successor.is_latest || relation.common_epoch == 0 ||
+      (successor.is_running && (restore == nullptr || relation.common_epoch >= restore->number)))
+    return 0;
+  const replica::Position& latest = restore == nullptr ? successor.epochs.end : restore->parent_end;
+  return relation.common.revision == latest.revision ? WritesAfter(relation, own) : 0;
+}
+
+replica::EpochChain BeforeRestoreOf(const Successor& successor, const replica::EpochChain& own) {
+  const replica::Epoch* const restore = RestoreEpochOf(successor);
+  for (const replica::Epoch& each : own.epochs) {
+    if (restore != nullptr && each.began > restore->began &&
+        each.parent_end.revision >= restore->parent_end.revision)
+      return own.Until(each.number - 1, each.parent_end);
+  }
+  return own;
 }
 
 // The count leaves out users, roles and leases, which take no revision.

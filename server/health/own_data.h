@@ -39,6 +39,7 @@ struct Successor {
   replica::EpochChain epochs{};
   previous_release::TimelineRecord timelines{};
   bool is_running = false;  // a backup may have lost values of the history that it names
+  bool is_latest = false;   // it is, or was restored from, what was taken for the newest state
 };
 Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data);
 
@@ -54,6 +55,10 @@ std::optional<replica::Timeline> StoredTimeline(offline::StoppedMember& data);
 OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& replayed,
                      const std::optional<replica::Timeline>& stored);
 replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own);
+// The writes with which `own` went on from the state that the successor took for the newest.
+int64_t WritesAfterLatest(const Successor& successor, const replica::EpochChain& own);
+// Without the epochs that began after the successor's restore, by the members' clocks.
+replica::EpochChain BeforeRestoreOf(const Successor& successor, const replica::EpochChain& own);
 // If so, the data is saved as a backup before it is replaced.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own);
 

@@ -93,6 +93,7 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   request.file = scratch->PathOf("backup.db");
   PINTLE_ASSIGN_OR_RETURN(request.name, ExportState(*past, moment, scratch->files(), request.file));
   absl::StrAppend(&request.name, " of the archive");
+  request.is_latest = !when.revision && !when.time;
   // Members that do not share their archive can have different revisions for one time.
   request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
                                                 archive::TimeText(*when.time))

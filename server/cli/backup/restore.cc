@@ -28,6 +28,7 @@
 #include "server/keyring/member_addresses.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/membership.h"
+#include "server/storage/log/checked_text.h"
 #include "server/takeover/origin.h"
 
 namespace pintle::server::cli {
@@ -145,6 +146,18 @@ void PlanForUsedRevisions(int64_t used, int64_t of_backup, int64_t bump, Plan& p
                         }});
 }
 
+// A member that runs without a quorum passes CheckListIsCurrent.
+void PlanForNewerMembers(const Installation& installation, const Connector& connector,
+                         const Successor& successor, Plan& plan) {
+  const Survey survey = SurveyOwnCluster(installation, connector).value_or(Survey());
+  const MemberReport* own = survey.FindByUrls(installation.config.initial_advertise_peer_urls);
+  for (const MemberReport& report : survey.members) {
+    if (&report == own || report.details() == nullptr) continue;
+    const int64_t writes = WritesAfterLatest(successor, report.details()->standing.epochs.chain);
+    if (writes > 0) plan.losses.push_back(LossOfLatest(report.label(), writes));
+  }
+}
+
 absl::Status PlanReplacedData(const Installation& installation, const Connector& connector,
                               const backup::EtcdSnapshot& snapshot, const RestoreRequest& request,
                               Plan& plan) {
@@ -152,11 +165,12 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
                           backup::ReadOrigin(snapshot.database()));
   PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
                           backup::StatusOf(snapshot, request.progress));
-  Successor successor{.name = "the backup"};
+  Successor successor{.name = "the backup", .is_latest = request.is_latest};
   if (origin) {
     successor.epochs = origin->epochs;
     successor.timelines.lineage = origin->timeline.LineageAt(status.revision);
   }
+  if (request.is_latest) PlanForNewerMembers(installation, connector, successor, plan);
   PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanStopAndSave(installation, connector, successor,
                                                               request.saves_backup, plan));
   if (!request.raises_revision) return absl::OkStatus();
@@ -170,17 +184,21 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
 absl::Status BuildRestoredData(const Installation& installation, storage::FileSystem& files,
                                const backup::EtcdSnapshot& snapshot,
                                const backup::RestoreOptions& options,
-                               const backup::Progress& progress) {
+                               const RestoreRequest& request) {
   PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
   const absl::StatusOr<backup::Restored> restored =
-      backup::StageRestore(files, snapshot, options, progress);
+      backup::StageRestore(files, snapshot, options, request.progress);
   if (!restored.ok()) {
     if (IdentityOf(installation.config)) RemoveUnfinishedRestore(installation.config).IgnoreError();
     return restored.status();
   }
   PrintProgress(absl::StrCat("revision ", restored->revision, ", ", restored->records, " records, ",
                              restored->leases, " leases"));
-  return absl::OkStatus();
+  if (!request.is_latest) return absl::OkStatus();
+  // Members that are stopped now may have later writes, which only their `member add` can see.
+  return storage::WriteDurably(
+      files, absl::StrCat(options.data_dir, storage::kRestoringPath, storage::kRestoredLatestPath),
+      "");
 }
 
 }  // namespace
@@ -238,10 +256,10 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   const backup::RestoreOptions options = RestoreOptionsFor(config, request);
   plan.steps.push_back(
       {absl::StrCat("restore ", request.name, " as member ", config.name, " of ", names),
-       [&installation, files, snapshot, options, lock, progress = request.progress] {
+       [&installation, files, snapshot, options, lock, request] {
          PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
          PINTLE_RETURN_IF_ERROR(lock->Take(options.data_dir));  // if it was missing
-         return BuildRestoredData(installation, *files, *snapshot, options, progress);
+         return BuildRestoredData(installation, *files, *snapshot, options, request);
        }});
   PINTLE_RETURN_IF_ERROR(PlanUnforcedStart(installation, plan));
   PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));

@@ -47,6 +47,32 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
   return health::HistoryOf(*data, **opened, stored);
 }
 
+// A leader has acknowledged only what it has committed. The rest of its log may have come after it
+// lost its quorum, as is usual for the member that is stopped last.
+absl::StatusOr<replica::EpochChain> AcknowledgedEpochs(const Config& config,
+                                                       const Connector& connector) {
+  if (const auto data = OpenStopped(config); data.ok() && CheckStopped(config).ok()) {
+    QuietenLog();
+    if (const auto member = (*data)->Replay(offline::StoppedMember::Extent::kCommitted);
+        member.ok()) {
+      const auto state = (*member)->replica().node().GetStatus();
+      if (state.vote == state.id && state.last_entry.term == state.term)
+        return (*data)->ReplayedEpochs();
+    }
+  }
+  PINTLE_ASSIGN_OR_RETURN(const OwnHistory own, ReadOwnHistory(config, connector));
+  return own.epochs;
+}
+
+void PlanLossOfLatest(const Config& config, const Connector& connector, const Successor& successor,
+                      Plan& plan) {
+  replica::EpochChain own = AcknowledgedEpochs(config, connector).value_or(replica::EpochChain());
+  // The operator has been told about the writes of two timelines that have served side by side.
+  if (YieldedIn(config)) own = BeforeRestoreOf(successor, own);
+  if (const int64_t writes = WritesAfterLatest(successor, own); writes > 0)
+    plan.losses.push_back(LossOfLatest("this machine", writes));
+}
+
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
@@ -89,6 +115,14 @@ absl::Status SaveIfNeeded(const Config& config, const Connector& connector,
 
 }  // namespace
 
+Loss LossOfLatest(const std::string& where, int64_t writes) {
+  return {absl::StrCat("the archive's newest state was outdated: ", where, " has ",
+                       replica::WriteCount{writes}.Text(), " after it"),
+          absl::StrCat(
+              "To keep them, stop all members, run `pintle salvage newest.db` on ", where,
+              ", and restore the cluster there with `pintle snapshot restore newest.db --alone`.")};
+}
+
 std::optional<replica::Timeline> StoredTimeline(const Config& config) {
   const auto data = OpenStopped(config).value_or(nullptr);
   return data == nullptr ? std::nullopt : health::StoredTimeline(*data);
@@ -100,7 +134,8 @@ absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
   const Config& config = installation.config;
   PINTLE_RETURN_IF_ERROR(PlanStop(installation, plan));
   if (!IdentityOf(config)) return 0;
-  if (!saves_backup) {  // without a look at the data, which may be too corrupt for one
+  if (successor.is_latest) PlanLossOfLatest(config, connector, successor, plan);
+  if (!saves_backup) {  // the data may be too corrupt for one
     plan.warnings.push_back(absl::StrCat("this machine's data may have writes that ",
                                          successor.name,
                                          " lacks. It is moved aside, without a backup."));

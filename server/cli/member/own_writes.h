@@ -16,11 +16,14 @@ namespace pintle::server::cli {
 
 using health::Successor;
 
+// For health::WritesAfterLatest. `where`: a member's name, or "this machine".
+Loss LossOfLatest(const std::string& where, int64_t writes);
+
 // As of the stopped member's store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(const Config& config);
 
-// PlanStop, with the warning and the backup if the successor may lack writes. Returns the data's
-// revision; 0: there is none, or it cannot be read.
+// PlanStop, with the warning and the backup if the successor may lack writes, and with a loss if it
+// was meant to lack none. Returns the data's revision; 0: there is none, or it cannot be read.
 absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
                                         const Connector& connector, const Successor& successor,
                                         bool saves_backup, Plan& plan);

@@ -70,6 +70,7 @@ struct RestoreRequest {
   // For messages: what is restored, and how the other members get the same.
   std::string name;
   std::string for_others = "from the same file";
+  bool is_latest = false;  // the archive's newest state, and not one that the operator has chosen
   bool skip_hash_check = false;
   int64_t bump_revision = 0;     // above 0, older revisions are also marked as compacted
   bool raises_revision = false;  // by the clock, when the cluster starts

@@ -10,6 +10,7 @@ from pathlib import Path
 from tests.lib import http1
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.member import Member
 from tests.lib.processes import BINARY, Process, free_ports, main, pintle, temporary_directory
 
 WAITING = "waiting to found a cluster"
@@ -213,8 +214,8 @@ class BesideAnArchive(FoundingTest):
     def setUp(self):
         self.archive = Path(temporary_directory(self.addCleanup)) / "archive"
 
-    def lose_archived_member(self):
-        cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}"])
+    def lose_archived_member(self, secure=True):
+        cluster = self.make(1, secure=secure, extra=[f"--archive={self.archive}"])
         cluster.start()
         wait_for("a base", lambda: " to " in pintle("archive", "list", "--from", self.archive, check=False).stdout)
         cluster.gateway().put("old", "1")
@@ -223,13 +224,33 @@ class BesideAnArchive(FoundingTest):
         return cluster
 
     def test_a_lost_member_waits_until_it_is_restored(self):
-        cluster = self.lose_archived_member()
+        for secure in (True, False):
+            shutil.rmtree(self.archive, ignore_errors=True)
+            cluster = self.lose_archived_member(secure)
+            cluster.start_member(0)
+            self.assert_waits(0, "the archive holds this cluster's data")
+            cluster.stop()
+            self.command(0, "snapshot", "restore", "--at", "latest")
+            cluster.start_member(0)
+            self.assert_has(0, old=b"1")
+            cluster.stop()
+
+    def test_the_directories_of_a_deleted_archive_are_no_obstacle(self):
+        cluster = self.lose_archived_member(secure=False)
+        for path in filter(Path.is_file, list(self.archive.rglob("*"))):
+            path.unlink()
         cluster.start_member(0)
-        self.assert_waits(0, "the archive holds this cluster's data")
-        cluster.stop()
-        self.command(0, "snapshot", "restore", "--at", "latest")
-        cluster.start_member(0)
-        self.assert_has(0, old=b"1")
+        self.assert_has(0, old=None)
+
+    def test_a_majority_without_keyrings_starts_and_the_third_joins_later(self):
+        cluster = self.make(extra=[f"--archive={self.archive}"])
+        for i in (0, 1):
+            cluster.start_member(i)
+        self.assert_has(0, old=None)
+        cluster.gateway().put("new", "2")
+        wait_for("a base", lambda: " to " in pintle("archive", "list", "--from", self.archive, check=False).stdout)
+        cluster.start_member(2)
+        self.assert_has(2, new=b"2")
 
     def test_the_keyring_identifies_the_cluster_at_a_new_address(self):
         cluster = self.lose_archived_member()
@@ -260,6 +281,148 @@ class BesideAnArchive(FoundingTest):
         self.assert_waits(0, "cannot be read")
         self.archive.unlink()
         self.assert_has(0, old=None)
+
+
+class NewToken(FoundingTest):
+    def test_members_with_a_new_token_replace_the_old_cluster_one_at_a_time(self):
+        for command in ((), ("member", "run")):
+            cluster = self.make(command=command)
+            cluster.start()
+            cluster.gateway().put("old", "1")
+            self.assert_has(2, old=b"1")
+            for process in cluster.members:
+                process.arguments = [*process.arguments, "--initial-cluster-token=new"]
+            cluster.restart(2)  # its data keeps the earlier token
+            for i in range(3):
+                cluster.members[i].stop()
+                self.take_disks(i)
+                Path(cluster.members[i].log_file).unlink()
+                cluster.start_member(i)
+                cluster.members[i].wait_for_log("cluster ID mismatch" if i < 2 else "ready to serve")
+                if i == 1:
+                    self.assert_has(i, old=None)
+            for i in range(3):
+                self.assert_has(i, old=None)
+            cluster.stop()
+
+
+class Grown(unittest.TestCase):
+    """A cluster that has grown from one member through etcd's API."""
+
+    def setUp(self):
+        self.directory = temporary_directory(self.addCleanup)
+        self.members, self.flags = [], []
+        self.add()
+
+    def add(self):
+        member = Member(self.directory, f"m{len(self.members)}")
+        self.addCleanup(member.stop)
+        self.members.append(member)
+        self.flags.append([f"--archive={self.directory}/archive-{member.name}"] if self.has_archives() else [])
+        if len(self.members) > 1:
+            wait_for("the addition", lambda: self.members[0].etcdctl(
+                "member", "add", member.name, f"--peer-urls={member.peer_url}", check=False).returncode == 0)
+            listed = ",".join(f"{each.name}={each.peer_url}" for each in self.members)
+            self.flags[-1] += [f"--initial-cluster={listed}", "--initial-cluster-state=existing"]
+        return self.start(len(self.members) - 1)
+
+    def has_archives(self):
+        return False
+
+    def start(self, i, *flags, **options):
+        return self.members[i].start(*self.flags[i], *flags, **options)
+
+    def command(self, i, *words, status=0):
+        done = pintle(*words, "--", *self.members[i].command(*self.flags[i])[1:], check=False)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def stop(self, *members):
+        for i in members:
+            self.members[i].stop()
+
+
+class FirstMember(Grown):
+    def lose_disk(self, **options):
+        first = self.members[0]
+        first.stop(signal.SIGKILL)
+        shutil.rmtree(first.data_dir)
+        Path(first.process.log_file).unlink()
+        return self.start(0, wait=False, **options)
+
+    def test_it_founds_another_cluster_only_on_purpose(self):
+        self.add().stop(signal.SIGKILL)
+        self.lose_disk().process.wait_for_log("cluster has grown")
+        self.command(0, "member", "start-empty")
+        self.members[0].wait_ready()
+        self.flags[0].append("--initial-cluster-token=new")
+        self.lose_disk().wait_ready()
+
+    def test_it_notes_earlier_growth_in_the_only_place_that_it_can_write(self):
+        self.add()
+        self.stop(0, 1)
+        marker = Path(self.members[0].data_dir + ".grown")
+        marker.unlink()
+        Path(f"{marker}.tmp").mkdir()
+        state = temporary_directory(self.addCleanup)
+        env = {**os.environ, "STATE_DIRECTORY": f"{self.members[0].data_dir}:{state}"}
+        self.start(0, wait=False, env=env)
+        wait_for("the marker", lambda: list(Path(state).glob("*.grown")))
+        self.lose_disk(env=env).process.wait_for_log(state)
+
+
+class RestoredMembers(Grown):
+    """Each member has an archive of its own, and the third has joined."""
+
+    def has_archives(self):
+        return True
+
+    def setUp(self):
+        super().setUp()
+        self.add()
+        self.add().gateway.put("early", "1")
+        wait_for("the archive", lambda: pintle("archive", "export", f"{self.directory}/early.db", "--from",
+                                               f"{self.directory}/archive-m2", check=False).returncode == 0)
+
+    def test_the_old_members_stop_when_they_return(self):
+        self.stop(0, 1, 2)
+        self.command(2, "snapshot", "restore", "--at=latest", "--alone")
+        self.start(2)
+        for i in (0, 1):
+            self.start(i, wait=False)
+        wait_for("the old members to stop", lambda: not any(each.process.pid() for each in self.members[:2]))
+        self.assertIn("two timelines met", self.members[0].log())
+        self.assertEqual(self.members[2].gateway.get("early"), b"1")
+
+    def test_the_newest_state_lacks_no_write_that_a_member_has(self):
+        self.stop(2)
+        self.members[0].gateway.put("late", "2")
+        self.members[1].gateway.get("late")
+        self.stop(1)
+        restore = ("snapshot", "restore", "--alone")
+        self.assertRegex(self.command(2, *restore, "--at=latest", status=1), "m0 has 1 write|Stop all members")
+        self.stop(0)
+        self.command(2, *restore, "--at=latest")
+        self.start(2)
+        join = ("member", "add", "--endpoint", self.members[2].client_url)
+        for i, flags in ((0, ()), (1, ()), (1, ("--no-backup",))):
+            self.assertRegex(self.command(i, *join, *flags, status=1), "(?s)has 1 write after it.*`pintle salvage")
+        self.command(1, *join, "--accept-data-loss", "--dry-run")
+
+        self.stop(2)
+        newest = f"{self.directory}/newest.db"
+        self.command(1, "salvage", newest)
+        self.command(1, *restore, newest)
+        self.start(1)
+        self.command(2, "member", "add", "--endpoint", self.members[1].client_url)
+        self.assertEqual(self.start(2).gateway.get("late"), b"2")
+
+    def test_a_chosen_state_may_lack_writes(self):
+        self.members[0].gateway.put("unwanted", "2")
+        self.stop(0, 1, 2)
+        self.command(2, "snapshot", "restore", f"{self.directory}/early.db", "--alone")
+        self.start(2)
+        self.command(1, "member", "add", "--endpoint", self.members[2].client_url)
 
 
 class Majority(FoundingTest):
