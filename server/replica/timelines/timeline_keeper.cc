@@ -181,6 +181,7 @@ Standing TimelineKeeper::StandingLocked() const {
     chain.end.revision = std::max(chain.end.revision, own.revision);
   for (const raft::MemberId voter : deps_.cluster.voters()) own.voters.push_back(voter.value());
   if (own.is_complete) own.listed = SummaryOf(*deps_.cluster.list(), options.founders);
+  file_.AddBeginning(options.token, own);
   const absl::Time now = Now();
   // A restore or a recovery continues older data.
   if (data_began_ && own.timeline.kind == Timeline::Kind::kFirst) own.data_age = now - *data_began_;
