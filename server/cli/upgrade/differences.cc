@@ -6,8 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/error_list.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "net/tls/own_issuer.h"
 #include "object/yaml.h"
 #include "re2/re2.h"
 #include "server/archive/bucket/location.h"
@@ -150,6 +152,37 @@ absl::Status FindPaddedTokenFields(const Installation& member) {
       "remove the spaces, or the line if that token must stay invalid");
 }
 
+absl::Status FindAnonymousClients(const Installation& member) {
+  const Config& config = member.config;
+  const ApiConfig& api = config.api;
+  if (config.api_listen_urls.empty() || !KnowsUsers(config)) return absl::OkStatus();
+  if (!HasAuthenticationMethod(config)) {
+    return Obstacle(
+        "the API demands credentials but has no authentication method, so it now rejects every "
+        "request",
+        "set --api-client-ca-file or another authentication method");
+  }
+  if (!HasAlwaysAllowMode(api) || !api.anonymous_auth || api.is_from_kube_apiserver)
+    return absl::OkStatus();
+  return Obstacle("AlwaysAllow now rejects anonymous requests, including those for /readyz",
+                  "give those clients credentials, and set api-anonymous-auth to false");
+}
+
+// A pod cannot tell tls.issuerRef from tls.secret, with which nothing changes.
+absl::Status FindRootAboveIssuer(const Installation& member) {
+  const net::TlsOptions& tls = member.config.client_tls;
+  const bool is_pod = std::ranges::any_of(member.launch.environment, [](const std::string& each) {
+    return each.starts_with("PINTLE_STATEFUL_SET=");
+  });
+  if (!is_pod || tls.trusts_only_issuer) return absl::OkStatus();
+  const absl::StatusOr<std::string> issuer = net::ReadOwnIssuer(tls.cert_file, tls.trusted_ca_file);
+  if (!issuer.ok() || member.keyring || *issuer == base::ReadOrEmpty(tls.trusted_ca_file))
+    return absl::OkStatus();
+  return Obstacle("with tls.issuerRef, the chart now trusts only that issuer, and not all of " +
+                      tls.trusted_ca_file,
+                  "reissue the client certificates that come from another issuer");
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -164,6 +197,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
     {{1, 3, 0}, FindPaddedTokenFields},
+    {{1, 4, 0}, FindAnonymousClients},
+    {{1, 4, 0}, FindRootAboveIssuer, /*is_harmless=*/true},
 };
 
 }  // namespace

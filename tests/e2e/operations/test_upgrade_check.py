@@ -94,6 +94,15 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("api-token-auth-file: tokens")
         self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "tokens: line 3: a space")
 
+    def test_always_allow_and_anonymous_requests(self):
+        lines = ("api-authorization-mode: AlwaysAllow", "api-listen-url: https://127.0.0.1:6443")
+        self.configure(*lines)
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml", "--from=1.3.0"), "changed", "AlwaysAllow")
+        self.configure(*lines, "api-anonymous-auth: false")
+        self.check(0, "--config-file=pintle.yaml", "--from=1.3.0")
+        self.assert_findings(self.check(1, "--from=1.3.0", "--", "--api-listen-url=http://127.0.0.1:6443",
+                                        "--api-anonymous-auth=false"), "changed", "rejects every request")
+
     def test_discovery_on_a_member_without_data(self):
         self.assert_findings(self.check(1, "--", "--discovery-token=t"), "rejected", "discovery is unimplemented")
 

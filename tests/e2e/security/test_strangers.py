@@ -39,7 +39,8 @@ class Strangers(unittest.TestCase):
                 self.assertEqual(statuses(server.client(None)), expected)
         for flags, expected in (([], (200,) * 6), (["--anonymous-auth=false"], UNKNOWN)):
             with self.subTest(flags), ApiServer() as server:
-                server.start(*flags, "--authorization-config=" + server.authorization_config({"type": "AlwaysAllow", "name": "a"}))
+                path = server.authorization_config({"type": "AlwaysAllow", "name": "alwaysallow"})
+                server.start(*flags, "--authorization-config=" + path)
                 self.assertEqual(statuses(server.client(None)), expected)
 
     @pintle_only
