@@ -12,11 +12,17 @@ from pathlib import Path
 from tests.e2e.operations.operated_hosts import Host, HostsTest
 from tests.lib import machines
 from tests.lib.deadline import wait_for
-from tests.lib.processes import BINARY, ROOT, main, pintle, run
+from tests.lib.processes import BINARY, ROOT, Process, main, pintle, run
 
 # For commands that must give up.
 AT_ONCE, A_FEW_ROUNDS = (f"--timeout={seconds}s" for seconds in (0, 2))
 STORE = ("--role=store", "--archive=none")
+
+
+def join_arguments(output):
+    """Those of the printed line, with the token last."""
+    variable, _, _, *arguments = output.splitlines()[-1].split()
+    return [*arguments, "--token", variable.removeprefix("PINTLE_TOKEN=")]
 
 
 class NewHost(Host):
@@ -53,7 +59,7 @@ class NewHost(Host):
 
     def create(self, *arguments):
         """Returns the arguments of the printed command."""
-        return self.set_up("create", f"--address={self.address}", *(arguments or STORE))["command"].split()[2:]
+        return join_arguments(self.set_up("create", f"--address={self.address}", *(arguments or STORE))["command"])
 
     def ids(self):
         return {each["name"]: each["id"] for each in self.status()["members"]}
@@ -191,6 +197,61 @@ class ClusterSetup(HostsTest):
         m1.pintle("token", "create", f"--token={token}")
         m2.set_up(*join, token)
 
+    def test_a_rotation_ends_all_tokens_and_the_old_keyring_makes_none(self):
+        m1, m2, old = self.hosts(1, 2, 3)
+        before = m1.create()
+
+        def fetches_keyring(join):
+            return str(m2.keyring) in m2.pintle("cluster", *join, AT_ONCE, "--dry-run", status=None)
+
+        def write_keyring(step):
+            pintle("certs", f"--keyring={m1.keyring}", f"--rotate={step}", f"--out={step}", cwd=self.directory)
+            shutil.copy(self.directory / step / "keyring", m1.keyring)
+
+        def restart():
+            m1.process.stop()
+            m1.process.start()
+            wait_for("the restart", m1.is_member)
+        shutil.copy(m1.keyring, old.keyring)
+        old.config.write_text(f"keyring: {old.keyring}\ndata-dir: {m1.directory}/data\n")
+        self.assertTrue(fetches_keyring(before))
+        write_keyring("start")
+        self.assertFalse(fetches_keyring(before))  # the member still runs with the old keyring
+        restart()
+        self.assertFalse(fetches_keyring(before))
+        self.assertIn("is in a key rotation", old.pintle("token", "create", status=1))
+        tokens = [join_arguments(m1.pintle("token", "create"))]
+        write_keyring("switch")
+        restart()
+        tokens.append(join_arguments(m1.pintle("token", "create")))
+        self.assertTrue(all(map(fetches_keyring, tokens)))
+        write_keyring("finish")
+        self.assertFalse(any(map(fetches_keyring, tokens)))
+        restart()
+        self.assertFalse(any(map(fetches_keyring, [before, *tokens])))
+        m2.set_up(*join_arguments(m1.pintle("token", "create")))
+
+    def test_a_token_is_in_no_process_list_and_no_error(self):
+        m1, m2 = self.hosts(1, 2)
+        token = pintle("token", "generate").stdout.strip()
+        secret = token.split(".")[1][:-1]
+        waiting = Process("join", str(self.directory), m2.machine.inside(
+            BINARY, "cluster", "join", m1.address, f"--token={token}", f"--config-file={m2.config}"))
+        self.addCleanup(waiting.stop)
+        waiting.start()
+        waiting.wait_for_log(m1.address)
+        self.assertIn(f"--token={token[:9]}***", Path(f"/proc/{waiting.pid()}/cmdline").read_text())
+        own = f"--config-file={m1.config}"
+        for text in (token, token[:-1]):
+            for arguments in ([text], ["--token", text], [f"--quota-backend-bytes={text}"], [f"--config-file={text}"],
+                              ["token", text], ["token", "create", text, "--json"], ["token", "create", f"--token-file={text}"],
+                              ["cluster", "join", m2.address, text, own], ["cluster", "join", f"-t{text}"],
+                              ["cluster", "create", f"--tls-san={text}", own], ["cluster", "create", f"--role={text}"]):
+                done = run(*m1.machine.inside(BINARY, *arguments), check=False)
+                self.assertNotEqual(done.returncode, 0, arguments)
+                self.assertNotIn(secret, done.stdout + done.stderr, arguments)
+        self.assertIn("does not belong in --endpoint", m1.pintle("status", f"--endpoint={token}", status=2))
+
     def test_the_operators_settings_are_never_dropped(self):
         m1, m2 = self.hosts(1, 2)
         packaged = m1.config.read_text()
@@ -247,7 +308,7 @@ class ClusterSetup(HostsTest):
         m2.pintle("member", "add", f"m2={m2.machine.address}")
         m2.process.start()
         m3.config.write_text(m3.config.read_text() + f"wal-dir: {m3.directory}/wal\n")
-        m3.set_up(*m1.pintle("token", "create").splitlines()[-1].split()[2:])
+        m3.set_up(*join_arguments(m1.pintle("token", "create")))
         for host in (m1, m2, m3):
             host.process.stop()
             for name in ("data", "wal"):
@@ -283,7 +344,7 @@ class ClusterSetup(HostsTest):
         m1, _, m3 = self.start_cluster()
         m4, = self.hosts(4)
         root = "--user=root:secret"
-        join = m1.pintle("token", "create", root).splitlines()[-1].split()[2:]
+        join = join_arguments(m1.pintle("token", "create", root))
         m3.process.stop()
         m1.pintle("member", "remove", "m3", root)
         m4.set_up(*join, root, f"--address={m4.address}")
