@@ -72,6 +72,7 @@ constexpr auto kPaths = std::to_array<const char*>({
     "/grpc.health.v1.Health/Watch",
     "/pintle.Backup/Stored",
     "/pintle.Upgrade/Finish",
+    "/grpc.health.v1.Health/List",
 });
 
 void CheckThatAllAreHere(const net::GrpcRouter& router) {

@@ -65,6 +65,7 @@ constexpr auto kTable = std::to_array<AuthRow>({
     {"/pintle.Status/Facts", kRoot},
     {"/pintle.Upgrade/Finish", kRoot},
     {"/grpc.health.v1.Health/Check", kAnybody},
+    {"/grpc.health.v1.Health/List", kAnybody},
     {"/grpc.health.v1.Health/Watch", kAnybody},
 });
 

@@ -12,6 +12,7 @@ namespace {
 using CallPtr = std::shared_ptr<net::GrpcCall>;
 using grpc::health::v1::HealthCheckRequest;
 using grpc::health::v1::HealthCheckResponse;
+using grpc::health::v1::HealthListRequest;
 
 std::string Encode(HealthCheckResponse::ServingStatus status) {
   HealthCheckResponse response;
@@ -73,10 +74,18 @@ void Check(const ServicePtr& service, const HealthCheckRequest& request, std::st
   }
 }
 
+// As in etcd, the only entry is that of the whole server, whose name is empty.
+void ListHealth(const ServicePtr& service, const HealthListRequest&, std::string, CallPtr call) {
+  grpc::health::v1::HealthListResponse response;
+  (*response.mutable_statuses())[""].set_status(StatusOfServer(*service));
+  call->Reply(response.SerializeAsString());
+}
+
 }  // namespace
 
 void RegisterHealth(net::GrpcRouter& router, ServicePtr service) {
   AddUnary<HealthCheckRequest>(router, "/grpc.health.v1.Health/Check", service, Check);
+  AddUnary<HealthListRequest>(router, "/grpc.health.v1.Health/List", service, ListHealth);
   router.Stream("/grpc.health.v1.Health/Watch",
                 [service = std::move(service)](const CallPtr& call) {
                   return std::make_unique<HealthWatch>(service, call);

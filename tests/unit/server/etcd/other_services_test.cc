@@ -252,6 +252,12 @@ TEST(HealthServiceTest, Check) {
             "NOT_FOUND: unknown service");
 }
 
+TEST(HealthServiceTest, ListsTheWholeServer) {
+  Harness harness;
+  EXPECT_THAT(harness.Ask("grpc.health.v1.Health/List", ""),
+              ::testing::MatchesRegex("statuses . (key: \"\" )?value . status: SERVING . ."));
+}
+
 TEST(HealthServiceTest, ServesOnceTheMemberIsListed) {
   Harness harness;
   harness.member.is_unlisted = true;
