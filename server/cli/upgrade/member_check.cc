@@ -23,6 +23,7 @@
 #include "server/startup/encryption_file.h"
 #include "server/startup/founding.h"
 #include "server/startup/keyring_check.h"
+#include "server/startup/known_data.h"
 #include "server/startup/tls_policies.h"
 
 namespace pintle::server::cli {
@@ -108,6 +109,7 @@ absl::Status ReviewFiles(const Installation& member) {
   base::AddErrors(errors,
                   EncryptionFile::Open(api.encryption_provider_config, api.host_paths).status());
   base::AddErrors(errors, PrepareArchiving(member.config, member.launch.environment).status());
+  base::AddErrors(errors, CheckNoDataIsMissed(member.config, Surroundings::OfThisProcess()));
   // Existing data has passed this check at an earlier start, and may be in use.
   if (WouldFoundCluster(member.config)) {
     const absl::Status fits = CheckKeyringFitsData(member.config);
