@@ -165,7 +165,10 @@ METRICS = [
                r"process_network_\w+) there", "3.4", "of later releases", lambda ours, theirs: ours),
     Difference(r"metrics etcd_debugging_mvcc_((put|delete|txn)_total|db_total_size_in_bytes) there", "3.5",
                "the names of 3.4, which dashboards still ask for", lambda ours, theirs: ours),
-    Difference(r"metrics etcd_debugging_mvcc_total_put_size_in_bytes\{\} value", "3.4 3.5", "we count pairs as they are stored"),
+    Difference(r"metrics etcd_debugging_server_alarms there", "3.4 3.5", "of later releases", lambda ours, theirs: ours),
+    Difference(r"counters (put with ignore_value of no key|txn with an unknown lease): etcd_mvcc_range_total .*", "3.5",
+               "etcd counts the checks of a request that fails; an error of our store carries no counts",
+               lambda ours, theirs: (ours, theirs) == (0, 1)),
     Difference(r"metrics grpc_server_msg_sent_total\{grpc_method=Snapshot,.*\} value", "3.4 3.5", "we send a snapshot in more pieces"),
 ]
 

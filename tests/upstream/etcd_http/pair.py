@@ -92,6 +92,9 @@ class Side:
     def serves(self):
         return is_ready(f"http://127.0.0.1:{self.client}") and self.knows_its_version()
 
+    def is_healthy(self):
+        return ask(self.metrics, "GET", "/health").status == 200
+
     def log(self):
         return self.process.log().splitlines()
 
@@ -102,14 +105,17 @@ class Side:
 
 
 class Pair:
-    """`others`: further members of the initial cluster, which never come. `scheme`: of the client URLs."""
+    """`others`: further members of the initial cluster, which never come. `scheme`: of the client URLs.
+    `separate_http`: the client port serves only gRPC."""
 
-    def __init__(self, etcd_binary, arguments=(), others=(), ready=Side.serves, scheme="http"):
+    def __init__(self, etcd_binary, arguments=(), others=(), ready=Side.serves, scheme="http", separate_http=False):
         self.folder = tempfile.mkdtemp(prefix="pintle-surface-", dir=MEMORY if os.path.isdir(MEMORY) else None)
         self.sides = []
         try:
             for name, binary in (("pintle", BINARY), ("etcd", etcd_binary)):
                 own = [f"--report-version={version_of(etcd_binary)}"] if name == "pintle" else []
+                if separate_http:
+                    own.append(f"--listen-client-http-urls={scheme}://127.0.0.1:{free_ports(1)[0]}")
                 side = Side(name, binary, self.folder, others, [*arguments, *own], scheme)
                 self.sides.append(side)
                 wait_for(f"{name} to serve", lambda side=side: ready(side))
