@@ -163,6 +163,7 @@ using TxnOpResult =
 struct TxnResult {
   int64_t revision = 0;  // 0 in a nested one, as etcd leaves it
   bool succeeded = false;
+  uint32_t comparisons = 0;  // evaluated, with those of the nested ones; 0 in a nested one
   absl::InlinedVector<TxnOpResult, 1> responses;
   uint64_t term = 0;  // of the ReadView that was read; 0 if the transaction was applied
 };

@@ -82,10 +82,11 @@ absl::StatusOr<bool> CompareHolds(const RangeSource& source, const Compare& comp
 absl::Status Choose(const RangeSource& source, const TxnRequest& request, TxnPath& path) {
   bool holds = true;
   for (const Compare& compare : request.compares) {
+    ++path.comparisons;
     PINTLE_ASSIGN_OR_RETURN(holds, CompareHolds(source, compare));
     if (!holds) break;
   }
-  path.push_back(holds);
+  path.branches.push_back(holds);
   for (const TxnOp& op : holds ? request.success : request.failure) {
     const auto* nested = std::get_if<std::shared_ptr<TxnRequest>>(&op);
     if (nested != nullptr) PINTLE_RETURN_IF_ERROR(Choose(source, **nested, path));
@@ -94,7 +95,7 @@ absl::Status Choose(const RangeSource& source, const TxnRequest& request, TxnPat
 }
 
 const TxnOps& TakeBranch(const TxnRequest& request, const TxnPath& path, size_t& at) {
-  return path[at++] ? request.success : request.failure;
+  return path.branches[at++] ? request.success : request.failure;
 }
 
 // Calls `check` with each operation of the chosen branches, nested ones too, until one fails.
@@ -151,7 +152,7 @@ absl::Status CheckOps(const WorkingState& state, WriteTxn& txn, const TxnRequest
 
 void Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request, const TxnPath& path,
              size_t& at, TxnResult& result) {
-  result.succeeded = path[at];
+  result.succeeded = path.branches[at];
   for (const TxnOp& op : TakeBranch(request, path, at)) {
     if (const auto* range = std::get_if<RangeRequest>(&op)) {
       auto answer = txn.Range(*range);
@@ -196,6 +197,7 @@ absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& requ
   size_t executed = 0;
   Execute(state, txn, request, path, executed, result);
   result.revision = txn.revision();
+  result.comparisons = path.comparisons;
   return absl::OkStatus();
 }
 
@@ -204,7 +206,7 @@ absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& r
   for (const Compare& compare : request.compares)
     PINTLE_RETURN_IF_ERROR(planner.Admit(source, compare));
   PINTLE_ASSIGN_OR_RETURN(const TxnPath path, ChooseBranches(source, request));
-  const TxnOps& ops = path[0] ? request.success : request.failure;
+  const TxnOps& ops = path.branches[0] ? request.success : request.failure;
   for (const TxnOp& op : ops) {
     const auto* range = std::get_if<RangeRequest>(&op);
     if (range == nullptr)
@@ -212,8 +214,9 @@ absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& r
     PINTLE_RETURN_IF_ERROR(CheckRangeInTxn(*range, source.revision, source.compact_revision));
   }
   TxnResult result;
-  result.succeeded = path[0];
+  result.succeeded = path.branches[0];
   result.revision = source.revision;
+  result.comparisons = path.comparisons;
   for (const TxnOp& op : ops) {
     const auto& range = std::get<RangeRequest>(op);
     PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(source, range));

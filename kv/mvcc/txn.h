@@ -12,7 +12,10 @@ namespace pintle::kv {
 
 // Which branch every transaction of the tree takes, in the order of execution: the outer one first,
 // then the nested ones of the branch taken.
-using TxnPath = absl::InlinedVector<bool, 16>;
+struct TxnPath {
+  absl::InlinedVector<bool, 16> branches;
+  uint32_t comparisons = 0;  // evaluated; a list ends at the first that fails
+};
 
 // Every compare on the path is evaluated on `source`, before anything runs. Fails only if a record
 // cannot be read.

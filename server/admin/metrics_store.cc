@@ -122,7 +122,7 @@ void AddStore(Page& page, const MetricsSources& sources) {
              static_cast<double>(view->compact_revision()));
   page.Gauge("etcd_debugging_auth_revision", "Current revision of the auth store.",
              static_cast<double>(view->auth().revision()));
-  uint64_t ranges = counters.ranges.Get() + sources.face.ranges_in_txns.Get();
+  uint64_t ranges = counters.ranges.Get() + sources.face.other_ranges.Get();
   for (const auto* times : {&sources.face.ranges, &sources.face.failed_ranges}) {
     for (const uint64_t count : times->counts()) ranges += count;
   }

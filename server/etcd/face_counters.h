@@ -99,8 +99,8 @@ struct WatchTurns {
 struct FaceCounters {
   base::SharedHistogram<20> ranges{0.0001, 2};  // that were answered
   base::SharedHistogram<20> failed_ranges{0.0001, 2};
-  base::Counter ranges_in_txns;  // of read-only ones, comparisons included
-  base::Counter read_txns;       // read-only ones with more than one comparison or range
+  base::Counter other_ranges;  // in read-only transactions, with comparisons; pieces of streams
+  base::Counter read_txns;     // read-only ones with more than one comparison or range
   ClientVersions client_versions;
   base::Counter health_successes;
   base::Counter health_failures;

@@ -85,14 +85,15 @@ class ApplyTimes {
 
 struct MemberCounters {
   // The apply thread.
-  base::Counter puts;     // in transactions too, as all of these
-  base::Counter deletes;  // requests; of a revoked lease: keys
-  base::Counter ranges;   // in transactions that write
-  base::Counter txns;     // with more than one operation
-  base::Counter put_bytes;
+  base::Counter puts;       // in transactions too, as all of these
+  base::Counter deletes;    // requests; of a revoked lease: keys
+  base::Counter ranges;     // of writes: their ranges, comparisons and previous values
+  base::Counter txns;       // with more than one operation
+  base::Counter put_bytes;  // of keys and values
   base::Counter leases_granted;
   base::Counter leases_revoked;
-  base::Counter slow_applies;  // above Delays::slow_apply
+  base::Counter leases_expired;  // those of them that this member has revoked as the leader
+  base::Counter slow_applies;    // above Delays::slow_apply
   base::Histogram<24> lease_ttls{1, 2};
   base::Histogram<14> store_writes{0.001, 2};
   ApplyTimes applies;
@@ -104,7 +105,6 @@ struct MemberCounters {
   std::atomic<bool> installing{false};  // a snapshot that has come
   std::atomic<bool> apply_waits_for_repair{false};
   // The replica thread.
-  base::Counter leases_expired;
   base::Counter late_heartbeats;  // of a leader, behind their time by more than one interval
   base::Counter reads_failed;     // linearizable ones, not confirmed in time
   base::Counter reads_repeated;   // rounds of them that had to be begun again
@@ -129,8 +129,9 @@ struct MemberCounters {
   base::Histogram<15> content_hashes{0.01, 2};  // Hash
   base::Histogram<15> key_hashes{0.01, 2};      // HashKV
 
-  // What one command led to that was not refused.
-  void Count(const kv::CommandResult& result, size_t events);
+  // What one command led to that was not refused. `responds`: it came through this member.
+  void Count(const kv::Command& command, const kv::CommandResult& result, size_t events,
+             bool responds);
   void CountPuts(std::span<const kv::Event> batch);
 };
 

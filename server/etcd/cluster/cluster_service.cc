@@ -76,9 +76,7 @@ void Change(const ServicePtr& service, MemberChange change, CallPtr call) {
           }
           auto response =
               ResponseWith<Response>(service->member, service->member.view()->term(), *members);
-          if (kind == MemberChange::Kind::kPromote && service->member.status().is_leader) {
-            service->counters->promotions.Add();
-          }
+          if (kind == MemberChange::Kind::kPromote) service->counters->promotions.Add();
           NameAdded(*members, id, response);
           call->Reply(response.SerializeAsString());
         });

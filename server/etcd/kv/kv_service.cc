@@ -48,7 +48,10 @@ void CountRead(const Service& service, const absl::StatusOr<kv::RangeResult>& re
 
 void CountRead(const Service& service, const absl::StatusOr<kv::TxnResult>& result,
                absl::Duration) {
-  if (result.ok()) service.counters->ranges_in_txns.Add(result->responses.size());
+  if (!result.ok()) return;
+  const uint64_t ranges = result->comparisons + result->responses.size();
+  service.counters->other_ranges.Add(ranges);
+  if (ranges > 1) service.counters->read_txns.Add();
 }
 
 // With what was read, unless the caller's permissions have changed meanwhile.

@@ -83,6 +83,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     }
     absl::Status Read(kv::ReadPlan* plan) override {
       if (plan != nullptr) PINTLE_RETURN_IF_ERROR(plan->Read(&result_));
+      service().counters->other_ranges.Add();
       return stream_->Take(std::move(result_), message_);
     }
     void DropResult() override { result_ = {}; }

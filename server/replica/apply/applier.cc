@@ -205,7 +205,7 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   absl::StatusOr<kv::CommandResult> result =
       deps_.store.ApplyInBatch(proposal.caller, *command, events_, responds ? &unread : nullptr);
   if (result.ok()) {
-    deps_.counters.Count(*result, events_.size() - earlier_events);
+    deps_.counters.Count(*command, *result, events_.size() - earlier_events, responds);
   } else if (kv::ApplyMustWait(result.status())) {
     // If the cause is wrong content, this reports it.
     if (pace == Pace::kAll) view()->CheckNeededValues(*command, UINT64_MAX).IgnoreError();

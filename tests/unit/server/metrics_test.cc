@@ -192,19 +192,24 @@ TEST_F(MetricsTest, StreamsThatCouldNotBeReceived) {
 }
 
 TEST_F(MetricsTest, AppliedRequests) {
-  kv::CommandResult result =
-      kv::TxnResult{.responses = {kv::PutResult{}, kv::RangeResult{},
-                                  std::make_shared<kv::TxnResult>(kv::TxnResult{
-                                      .responses = {kv::RangeResult{}, kv::DeleteRangeResult{}}})}};
-  counters_.Count(result, {});
-  counters_.Count(kv::CommandResult(kv::TxnResult{.responses = {kv::PutResult{}}}), {});
-  counters_.Count(kv::CommandResult(kv::DeleteRangeResult{}), {});
-  counters_.Count(kv::CommandResult(kv::LeaseResult{}), 2);
+  const auto nested = std::make_shared<kv::TxnRequest>(
+      kv::TxnRequest{.failure = {kv::RangeRequest{}, kv::DeleteRangeRequest{.prev_kv = true}}});
+  const kv::Command txn = kv::TxnRequest{.success = {kv::PutRequest{}, nested}};
+  const kv::CommandResult result =
+      kv::TxnResult{.succeeded = true,
+                    .comparisons = 2,
+                    .responses = {kv::PutResult{}, std::make_shared<kv::TxnResult>()}};
+  counters_.Count(txn, result, /*events=*/1, /*responds=*/true);
+  EXPECT_EQ(counters_.ranges.Get(), 4u);
+  EXPECT_EQ(counters_.txns.Get(), 2u) << "the comparisons, and the operations";
+  counters_.Count(txn, result, /*events=*/1, /*responds=*/false);
+  counters_.Count(kv::PutRequest{}, kv::PutResult{}, /*events=*/1, /*responds=*/true);
+  counters_.Count(kv::LeaseRevokeRequest{}, kv::LeaseResult{}, /*events=*/2, /*responds=*/true);
   counters_.applies.Observe(replica::RequestKind::kTxn, true, 0.003, 1);
   counters_.applies.Observe(replica::RequestKind::kHashCheck, false, 1, 1);
   const std::string text = Text();
-  EXPECT_THAT(text, HasSubstr("\netcd_mvcc_txn_total 1\n"));
-  EXPECT_THAT(text, HasSubstr("\netcd_mvcc_range_total 2\n"));
+  EXPECT_THAT(text, HasSubstr("\netcd_mvcc_txn_total 5\n"));
+  EXPECT_THAT(text, HasSubstr("\netcd_mvcc_range_total 7\n"));
   EXPECT_THAT(text, HasSubstr("\netcd_mvcc_delete_total 4\n"));
   EXPECT_THAT(text, HasSubstr("\netcd_server_apply_duration_seconds_count{op=\"Txn\",success="
                               "\"true\",version=\"v3\"} 1\n"));
