@@ -154,6 +154,8 @@ class LocalMember {
   }
   // Whether this member's Kubernetes API compacts the store (space/early_compactor.h).
   virtual void SetApiCompacts(bool /*compacts*/) {}
+  // History may soon last only seconds, so idle watches need early bookmarks (early_bookmarks.h).
+  virtual bool compacts_early() const { return false; }
 
   // "database space exceeded", and the alarm is on its way, when the request would take the store
   // past its quota. etcd asks so before anything else; ProposeFor does, too.

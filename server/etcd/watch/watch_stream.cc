@@ -10,6 +10,7 @@
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/call_observer.h"
+#include "server/replica/early_bookmarks.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -572,19 +573,30 @@ void WatchStream::SendProgress(int64_t watch_id, int64_t revision) {
 void WatchStream::ArmProgressTimer() {
   const absl::Duration interval =
       std::max(service_->options.watch_progress_interval, kMinProgressInterval);
-  progress_timer_ = call_->executor().After(interval + Jitter(interval), [weak = weak_from_this()] {
+  NotifyProgressAfter(interval + Jitter(interval));
+}
+
+void WatchStream::NotifyProgressAfter(absl::Duration delay) {
+  const absl::Duration step = replica::StepTowardsBookmark(delay);
+  progress_timer_ = call_->executor().After(step, [weak = weak_from_this(), rest = delay - step] {
     const auto self = weak.lock();
-    if (self != nullptr && self->call_ != nullptr) self->NotifyProgress();
+    if (self == nullptr || self->call_ == nullptr) return;
+    if (rest > absl::ZeroDuration() && !self->service_->member.compacts_early())
+      return self->NotifyProgressAfter(rest);
+    self->NotifyProgress();
   });
 }
 
 void WatchStream::NotifyProgress() {
   ArmProgressTimer();
   if (!MaySend()) return;  // notifications must not pile up for a client that does not read
+  // A watch's last event may be minutes old when the store begins to compact early.
+  const bool is_urgent = service_->member.compacts_early();
   for (auto& [id, watch] : watches_) {
     if (!watch.progress_notify) continue;
     const int64_t synced = SyncedRevision(feeds_.at(watch.feed));
-    if (std::exchange(watch.quiet, true) && synced >= progress_floor_) SendProgress(id, synced);
+    if ((std::exchange(watch.quiet, true) || is_urgent) && synced >= progress_floor_)
+      SendProgress(id, synced);
   }
 }
 

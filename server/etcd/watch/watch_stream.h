@@ -145,6 +145,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void AnswerProgress();
   void SendProgress(int64_t watch_id, int64_t revision);
   void ArmProgressTimer();
+  void NotifyProgressAfter(absl::Duration delay);
   void NotifyProgress();
 
   int64_t PickId();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/kube/meta/random.h"
+#include "server/replica/early_bookmarks.h"
 
 namespace pintle::server::kube {
 
@@ -29,7 +30,10 @@ WatchGroup::WatchGroup(const Dependencies& dependencies, net::Executor& loop)
 }
 
 void WatchGroup::SendBookmarksAfter(absl::Duration delay) {
-  bookmark_timer_ = loop_.After(delay, [this] {
+  const absl::Duration step = replica::StepTowardsBookmark(delay);
+  bookmark_timer_ = loop_.After(step, [this, rest = delay - step] {
+    if (rest > absl::ZeroDuration() && !dependencies_.store.compacts_early())
+      return SendBookmarksAfter(rest);
     SendBookmarksAfter(dependencies_.bookmark_interval);
     TellAll(&Member::OnBookmarkDue);
   });

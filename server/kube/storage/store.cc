@@ -110,6 +110,8 @@ void Store::Compact(int64_t revision, StatusCallback done) {
 
 void Store::SetApiCompacts(bool compacts) { member_.SetApiCompacts(compacts); }
 
+bool Store::compacts_early() const { return member_.compacts_early(); }
+
 void Store::RunInBackground(std::function<void()> work) {
   member_.RunInBackground(std::move(work));
 }

@@ -70,6 +70,7 @@ class Store {
   void RenewLease(kv::LeaseId lease, Callback<int64_t> done);
   void Compact(int64_t revision, StatusCallback done);
   void SetApiCompacts(bool compacts);
+  bool compacts_early() const;
   // For reads that no request waits for. Dropped when the member stops first.
   void RunInBackground(std::function<void()> work);
 

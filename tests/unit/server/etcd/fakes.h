@@ -299,6 +299,7 @@ class FakeMember final : public replica::LocalMember {
                        kind == replica::RequestKind::kLeaseGrant;
     return takes ? refuse_room : absl::OkStatus();
   }
+  bool compacts_early() const override { return is_compacting_early; }
   bool auth_enabled() const override { return store_->auth_enabled(); }
   std::optional<std::string> UserOfToken(std::string_view token) override {
     const auto found = tokens.find(token);
@@ -395,6 +396,7 @@ class FakeMember final : public replica::LocalMember {
   watch::testing::ApplyLoop loop;
   std::string downgrade;
   std::atomic<uint32_t> level = replica::kFeatureLevel;
+  bool is_compacting_early = false;
   absl::Status all_upgraded;
   absl::Status refuse;        // not OK: the answer to everything that needs the others
   absl::Status refuse_reads;  // the same, to reads only

@@ -238,6 +238,17 @@ TEST_F(FaceWatchTest, BookmarksComeMoreOftenThanCompactions) {
   EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("BOOKMARK " + Revision()));
 }
 
+TEST_F(FaceWatchTest, BookmarksComeEveryTenSecondsWhileTheStoreCompactsEarly) {
+  const auto watch = Watch(std::string(kMaps) + "?watch=1&allowWatchBookmarks=true");
+  watch->TakeFrames();
+  for (const bool is_early : {false, true, true, false}) {
+    member_.is_compacting_early = is_early;
+    Must(201, "POST", kPods, Pod("unrelated-" + Revision()));
+    executor_.Advance(absl::Seconds(10));
+    EXPECT_EQ(Tell(watch->TakeFrames()), std::vector(is_early ? 1 : 0, "BOOKMARK " + Revision()));
+  }
+}
+
 TEST_F(FaceWatchTest, BeginsWithABookmarkForClientGoUnlessThereIsAnEvent) {
   const HeaderList as_go = {{"user-agent", "operator/v1 (linux/amd64) kubernetes/abcdef0"}};
   const std::string before = Version(Must(201, "POST", kMaps, ConfigMap("a")));
