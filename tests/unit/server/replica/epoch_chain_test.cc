@@ -210,8 +210,8 @@ TEST(EpochChain, IsBoundedAndSurvivesItsCodec) {
 
 TEST(EpochChain, KnowsNothingOfACopyWithoutAChain) {
   const EpochChain chain = CopyMaker(1).Make().front().chain;
-  for (const Relation& relation :
-       {Compare({}, {}), Compare(chain, {}), Compare({}, chain), Compare(0, 0, chain.end, chain)}) {
+  for (const Relation& relation : {Compare(EpochChain(), {}), Compare(chain, {}),
+                                   Compare({}, chain), Compare(0, 0, chain.end, chain)}) {
     EXPECT_EQ(relation.kind, ChainKind::kUnknown);
     EXPECT_FALSE(relation.is_one_history());
     EXPECT_FALSE(relation.is_within());
