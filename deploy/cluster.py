@@ -381,13 +381,13 @@ class Cluster:
     def environment_file(self):
         path = os.path.join(self.folder, "env")
         with open(path, "w", encoding="utf-8") as f:
-            f.write(f"export KUBECONFIG={self.kubeconfig()}\n"
+            f.write(f"export KUBECONFIG={shlex.quote(self.kubeconfig())}\n"
                     f"export ETCDCTL_ENDPOINTS={','.join(self.client_urls())}\n"
                     "export ETCDCTL_API=3\n")
             for variable in self.etcdctl_variables():
-                f.write(f"export {variable}\n")
-            f.write(f"export PINTLE_ARCHIVE={self.archive()}\n" if self.layout.get("archive") else "")
-            f.write(f"export PATH={os.path.dirname(BINARY)}:$PATH\n")
+                f.write(f"export {shlex.quote(variable)}\n")
+            f.write(f"export PINTLE_ARCHIVE={shlex.quote(self.archive())}\n" if self.layout.get("archive") else "")
+            f.write(f"export PATH={shlex.quote(os.path.dirname(BINARY))}:$PATH\n")
             for client in filter(None, (KUBECTL, shutil.which("etcdctl"))):
                 directory, name = os.path.split(client)
                 f.write(f"command -v {name} >/dev/null || export PATH=$PATH:{shlex.quote(directory)}\n")

@@ -3,6 +3,7 @@
 
 import argparse
 import os
+import shlex
 import sys
 import time
 
@@ -160,7 +161,7 @@ def print_how_to(cluster, env):
         print(f"  {member.name}: etcd {cluster.client_url(i)}   API {cluster.api_url(i)}   "
               f"log {os.path.relpath(member.log_file, ROOT)}")
     print(f"""
-  . {os.path.relpath(env, os.getcwd())}
+  . {shlex.quote(os.path.relpath(env, os.getcwd()))}
   pintle status
   etcdctl put greeting hello && etcdctl get greeting
   kubectl get pods -o wide            (kubectl --context m2 … talks to the second member)

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "base/hash64.h"
 #include "base/log.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/storage/layout.h"
@@ -169,7 +170,7 @@ absl::Status CheckNotOutdated(storage::FileSystem& files, const std::string& dat
   return absl::FailedPreconditionError(absl::StrFormat(
       "%1$s is etcd's database from before the migration, and lacks every write since. To get a "
       "current one, run: pintle rollback --data-dir=%2$s",
-      database, data_dir));
+      database, base::ShellWord(data_dir)));
 }
 
 }  // namespace pintle::server::takeover

@@ -136,7 +136,7 @@ BANNED_IN_CORE = [
 MUTEX_ALLOWED = re.compile(r"^(kv/guarded\.h$|watch/)")
 
 BANNED_EVERYWHERE = [
-    (re.compile(r"\b(etcd|kube)-api(?![\w-])|\bDESIGN\b|\breference/[\w-]+\.md\b"),
+    (re.compile(r"\b(etcd|kube)-api(?![\w-])|\bDESIGN\b|(?<!docs/)(?<!]\()\breference/[\w-]+\.md\b"),
      "cites a document that is not in the repository: say the fact, or name a public source"),
     (re.compile(r"\b(TODO|FIXME|XXX)\b"), "leftover marker: do it, or file it"),
     (re.compile(r"\busing namespace std\b"), "using namespace std"),
@@ -347,6 +347,20 @@ def check_readers(path, text):
             if path not in files and (found := re.search(pattern, code))]
 
 
+# A command in backticks that is still open where its string ends, and the value that follows.
+OPEN_COMMAND = re.compile(r'`(?:pintle|etcdctl|etcdutl|kubectl|helm|systemctl|journalctl) [^`"]*[ =]"\s*[,+]\s*([^,;]*)')
+NEEDS_NO_QUOTES = re.compile(r"ShellWord|absl::Hex|revision|series")
+
+
+def check_quoting(path, text):
+    if not path.startswith(("server/", "client/")) or not path.endswith(CODE):
+        return []
+    code = re.sub(r'"\s*\n\s*"', "", re.sub(r"(^|\s)//.*", "", text))
+    unquoted = [value for value in OPEN_COMMAND.findall(code) if not NEEDS_NO_QUOTES.search(value)]
+    by_hand = re.findall(r"""\{"'", "'[^"]*"\}|export \w+='%s'""", code)
+    return [f"{path}: {found}: use base::ShellWord or YamlText" for found in unquoted + by_hand]
+
+
 def check_words(path, text):
     if path.startswith("tests/tidy/"):
         return []
@@ -408,4 +422,4 @@ def check_manual(path, text):
 
 
 RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams, check_wall_clock, check_readers, check_python, check_manual]
+         check_kube_seams, check_wall_clock, check_readers, check_quoting, check_python, check_manual]

@@ -105,6 +105,11 @@ class RulesCanFail(unittest.TestCase):
         self.passes(rules.check_readers, "server/x.cc", "#include <fstream>\nstd::ofstream file(path);  // no ifstream")
         self.passes(rules.check_readers, "base/small_file.cc", "std::ifstream file(path);")
 
+    def test_quoting(self):
+        for text in ('StrCat("Run `pintle member "\n  "remove ", name, "`.");', """StrReplaceAll(text, {{"'", "''"}});"""):
+            self.fails(rules.check_quoting, "server/x.cc", text)
+        self.passes(rules.check_quoting, "server/x.cc", 'StrCat("Run `pintle member remove ", base::ShellWord(name), "`.");')
+
     def test_words(self):
         self.fails(rules.check_words, "kv/x.cc", "// TO" + "DO: later\n")
         self.fails(rules.check_words, "kv/x.cc", "x" * 130)
