@@ -97,7 +97,7 @@ PAGE = """# Configuration
 
 Each setting can be a flag (`--data-dir=/var/lib/pintle`), an environment variable (`ETCD_DATA_DIR`) or a key in the `--config-file` (`data-dir: /var/lib/pintle`). Setting
 both a flag and its variable is an error. With a configuration file, etcd's other flags and variables are ignored, and Pintle's own are errors.
-A misspelt variable is an error too, unless it and all settings are etcd's.
+A misspelt variable is an error too, unless it and all settings are etcd's. See also the [rules for values](reference/settings.md).
 
 This page is generated from `pintle --help` by `deploy/install/manual.py build/release/pintle docs/configuration.md`.
 

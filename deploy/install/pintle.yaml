@@ -3,7 +3,7 @@
 # pintle(1) explains every setting.
 #
 # To use etcd's ETCD_* environment variables instead, put them in /etc/default/pintle after the line ETCD_CONFIG_FILE=
-# A member reads its settings from a file or from environment variables, never from both.
+# A member reads its settings from a file or from environment variables, never from both: a variable beside this file stops the start.
 
 # Member name and data directory. The WAL can be placed on a separate disk.
 name: default
@@ -30,6 +30,8 @@ initial-cluster: default=http://localhost:2380
 #auto-compaction-retention: 0                   # 1h keeps one hour
 
 # Continuous archive of all writes, to a directory or to S3. "none" turns off the warning that there is no archive.
+# Keep the key even without a value: once the file has one of Pintle's own keys, a misspelt or repeated key stops the start.
+archive:
 #archive: s3://backups/pintle?region=eu-west-1  # example
 #archive-credentials-file: /etc/pintle/s3       # example
 #archive-key-file: /etc/pintle/archive.key      # example
@@ -62,6 +64,6 @@ initial-cluster: default=http://localhost:2380
 
 # API audit log, disabled unless a path is set. Files rotate at 100 MB; without maxbackup all are kept.
 #api-audit-log-path: /var/lib/pintle/audit/audit.log  # example
-api-audit-log-maxbackup: 10
+#api-audit-log-maxbackup: 10                    # example
 
 #log-level: info

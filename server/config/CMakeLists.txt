@@ -9,6 +9,7 @@ pintle_sources(pintle_server
     config_file.cc
     config_keys.cc
     default_host.cc
+    doubts.cc
     feature_gates.cc
     flag_setters.cc
     flag_table.cc

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/config/apiserver_file.h"
 #include "server/config/apiserver_flag_table.h"
@@ -85,8 +86,9 @@ absl::Status TranslateServing(FlagValues& values, Config& config) {
         "service-account-jwks-uri",
         absl::StrCat("https://", external,
                      external.find(':') == std::string::npos ? ":" + port : "", "/openid/v1/jwks"));
-  return SetFlag(config, *FindFlag("api-listen-url"), absl::StrCat("https://", host, ":", port),
-                 "--bind-address and --secure-port");
+  return SetApiServerFlag(config, *FindFlag("api-listen-url"),
+                          absl::StrCat("https://", host, ":", port),
+                          "--bind-address and --secure-port");
 }
 
 void SetImpliedSettings(Use use, Config& config) {
@@ -138,8 +140,8 @@ absl::Status SetMemberFlag(const std::string& name, std::string value, Config& c
     value = "1048576";  // no rotation: the largest size
   if (value.empty() && name.starts_with("service-") && name.ends_with("-range"))
     return absl::OkStatus();
-  return SetFlag(config, *FindFlag(name == "api-audiences" ? name : "api-" + name), value,
-                 "--" + name);
+  return SetApiServerFlag(config, *FindFlag(name == "api-audiences" ? name : "api-" + name), value,
+                          "--" + name);
 }
 
 // What a member would find wrong only when it starts.
@@ -227,6 +229,26 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
         absl::StrCat("--", name, "=", value, " has no effect in Pintle: ", status.message()));
   }
   return absl::OkStatus();
+}
+
+absl::Status ApiServerFlags::CheckKeepsAuditFiles(const Config& config) const {
+  const auto own = config.given.find("api-audit-log-maxbackup");
+  if (config.file.empty() || own == config.given.end() || own->second != "10")
+    return absl::OkStatus();
+  FlagValues rest = values;
+  const std::string& path = config.api.audit_log_path;
+  if (path.empty() || path == "-" ||
+      !(rest.contains("audit-log-path") || rest.contains("audit-log-maxbackup")))
+    return absl::OkStatus();
+  rest.insert(std::begin(kUpstreamDefaults), std::end(kUpstreamDefaults));
+  if (rest["audit-log-maxbackup"] == own->second) return absl::OkStatus();
+  return base::WithAdvice(
+      absl::FailedPreconditionError(absl::StrCat(
+          config.file,
+          ": `api-audit-log-maxbackup: 10`, which earlier packages came with, would override "
+          "kube-apiserver's --audit-log-maxbackup=",
+          rest["audit-log-maxbackup"])),
+      "remove that line. To keep 10 files, set kube-apiserver's flag to 10");
 }
 
 }  // namespace pintle::server

@@ -26,6 +26,9 @@ struct ApiServerFlags {
   std::vector<std::vector<std::string>> Stores() const;
   std::vector<std::string> EventStore() const;
   absl::Status ApplyTo(Config& config) const;
+  // An upgrade keeps an installed pintle.yaml, whose packaged limit would delete the audit files
+  // that these flags keep. Nothing tells that line from an operator's, so it stops the start.
+  absl::Status CheckKeepsAuditFiles(const Config& config) const;
 
   Use use = Use::kMember;
   std::map<std::string, std::string> values;

@@ -41,6 +41,7 @@ struct CommandLine {
   bool help = false;
   bool version = false;
   std::string config_file;
+  bool is_file_from_variable = false;
   std::vector<std::pair<std::string, std::string>> values;  // as spelled, in order
 };
 
@@ -154,14 +155,17 @@ std::vector<std::string> UnknownVariablesIn(const std::map<std::string, std::str
   return unknown;
 }
 
+std::string FlagNameOfVariable(const std::string& name) {
+  return absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}});
+}
+
 // Installers and Kubernetes' service links set further ETCD_* variables, so only a near miss is an
 // error. Among etcd's settings alone, it must clearly mean one of Pintle's own.
 absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings) {
   if (name.ends_with("_PORT") || absl::StrContains(name, "_PORT_") ||
       name.ends_with("_SERVICE_HOST"))
     return absl::OkStatus();
-  const Flag* meant = NearestFlag(
-      absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}}));
+  const Flag* meant = NearestFlag(FlagNameOfVariable(name));
   const bool means_own = (meant != nullptr && IsOwnFlag(*meant)) ||
                          name.starts_with("ETCD_KEYRING") || name.starts_with("ETCD_ARCHIVE");
   if (!means_own && (!has_own_settings || (meant == nullptr && !IsNearOwnFlag(name))))
@@ -293,6 +297,17 @@ absl::Status CheckLog(Config& config) {
   return absl::OkStatus();
 }
 
+// Days become hours, so that members compare the same text, and etcd's reading applies to it.
+absl::Status ResolveRetention(Config& config) {
+  std::string& retention = config.auto_compaction_retention;
+  if (!absl::StrContains(retention, 'd')) return absl::OkStatus();
+  if (config.auto_compaction_mode == "revision")
+    return Contradiction("--auto-compaction-mode=revision takes a number, not " + retention);
+  PINTLE_ASSIGN_OR_RETURN(const absl::Duration period, ParseGoDuration(retention));
+  retention = absl::FormatDuration(period);
+  return absl::OkStatus();
+}
+
 // What to advertise where nothing is said and `listen` is every address of the machine; else the
 // default. Others could do nothing with that.
 std::vector<std::string> AdvertisedFor(const Url& listen, const char* otherwise) {
@@ -307,6 +322,7 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
   absl::Status errors = CheckLog(config);
   base::AddErrors(errors, CheckUrls(config));
   base::AddErrors(errors, CheckTiming(config));
+  base::AddErrors(errors, ResolveRetention(config));
   if (!from_file && !config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
     base::AddErrors(
         errors,
@@ -358,6 +374,40 @@ absl::Status NotUsage(const absl::Status& status) {
   return base::RewordErrors(status, absl::StatusCode::kFailedPrecondition, "");
 }
 
+// etcd's flags and variables that the configuration file does not repeat, as they are spelled.
+std::vector<std::string> OverriddenByFile(const Config& config, const CommandLine& line,
+                                          const std::map<std::string, std::string>& variables) {
+  std::vector<std::string> overridden;
+  const auto add = [&](const Flag& flag, const std::string& value, std::string spelled) {
+    const auto in_file = config.given.find(std::string(flag.name));
+    if (!IsOwnFlag(flag) && flag.standing == FlagStanding::kBuilt && !value.empty() &&
+        (in_file == config.given.end() || in_file->second != value))
+      overridden.push_back(std::move(spelled));
+  };
+  for (const auto& [name, value] : line.values) add(*FindFlag(name), value, "--" + name);
+  for (const auto& [name, value] : variables) {
+    const Flag* flag = name.starts_with("ETCD_") ? FindFlag(FlagNameOfVariable(name)) : nullptr;
+    if (flag != nullptr) add(*flag, value, name);
+  }
+  return overridden;
+}
+
+// The packaged unit names its file in a variable. An operator who adds flags or variables to that
+// unit has not chosen the file, so etcd's rule that it wins does not apply.
+absl::Status CheckNothingIsOverridden(Config& config, const CommandLine& line,
+                                      const std::map<std::string, std::string>& variables) {
+  const std::string overridden = absl::StrJoin(OverriddenByFile(config, line, variables), ", ");
+  if (overridden.empty()) return absl::OkStatus();
+  if (line.is_file_from_variable && absl::EndsWith("/" + line.config_file, "/pintle.yaml")) {
+    return base::WithAdvice(
+        Contradiction(overridden + " would be ignored beside " + line.config_file),
+        "move the settings into the file, or set ETCD_CONFIG_FILE to nothing");
+  }
+  if (line.values.empty())
+    config.warnings.push_back("the configuration file overrides " + overridden);
+  return absl::OkStatus();
+}
+
 absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
                               const std::map<std::string, std::string>& variables) {
   if (line.config_file.empty()) {
@@ -368,6 +418,7 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
   if (!line.values.empty())
     config.warnings.push_back("--config-file is set: all other flags are ignored");
   absl::Status errors = NotUsage(ApplyConfigFile(config, line.config_file));
+  if (errors.ok()) errors = CheckNothingIsOverridden(config, line, variables);
   // An ignored keyring, archive or encryption setting would leave the data unprotected.
   for (const std::string& ignored : OwnSettingsIn(line, variables)) {
     base::AddErrors(
@@ -403,7 +454,8 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
     const auto equals = entry.find('=');
     if (equals != std::string::npos) variables[entry.substr(0, equals)] = entry.substr(equals + 1);
   }
-  if (line.config_file.empty()) line.config_file = variables["ETCD_CONFIG_FILE"];
+  line.is_file_from_variable = line.config_file.empty();
+  if (line.is_file_from_variable) line.config_file = variables["ETCD_CONFIG_FILE"];
 
   Config& config = invocation.config;
   absl::Status errors = ApplyOwnSettings(config, line, variables);
@@ -431,6 +483,7 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
   base::AddErrors(errors, FillInAndCheck(config, !line.config_file.empty()));
   base::AddErrors(errors, UseJoinRecord(config, keys));
   if (base) base::AddErrors(errors, CheckSameStore(*base, config));
+  if (base) base::AddErrors(errors, base->CheckKeepsAuditFiles(config));
   if (base) WarnOfEventStore(*base, config);
   // An error stops the API's start.
   if (!config.api.runtime_config.empty())

@@ -161,8 +161,9 @@ struct Config {
 
   std::string report_version;  // empty: kEtcdVersion
 
-  std::vector<std::string> ignored_keys;  // of the configuration file
-  std::vector<std::string> warnings;      // to be logged once the log is open
+  std::map<std::string, std::string> given;  // by flag, as written; not from --api-flags-from
+  std::vector<std::string> ignored_keys;     // of the configuration file
+  std::vector<std::string> warnings;         // to be logged once the log is open
 };
 
 struct ApiServerFlags;

@@ -47,6 +47,9 @@ constexpr TlsKey kTlsKeys[] = {
 // Each comparison with all known names takes time, and no real file comes near this.
 constexpr size_t kMaxConfigKeys = 1000;
 
+// A number with fewer digits is below a millisecond, and was meant in another unit.
+constexpr size_t kNanosecondDigits = 7;
+
 // A key of the file that holds a value, not further keys.
 struct FileSetting {
   std::string map;  // that it is in: "", "socket-options", "discovery-config: client"
@@ -143,21 +146,37 @@ absl::Status ReportUnknown(const FileSetting& setting, bool is_strict, Config& c
   return absl::OkStatus();
 }
 
+bool AddsUp(const Flag& flag) {
+  return flag.name == "api-audiences" ||
+         (flag.name.starts_with("api-") && IsApiServerListFlag(flag.name.substr(4)));
+}
+
+bool TakesOneValue(const Flag& flag) {
+  return IsOwnFlag(flag) && !AddsUp(flag) && flag.name != "api-listen-url" &&
+         flag.name != "service-cluster-ip-range" && flag.name != "prefix-budget-bytes" &&
+         flag.name != "tls-san";
+}
+
 absl::StatusOr<std::string> Flatten(const FileSetting& setting) {
   const YamlNode& node = setting.entry->value;
   if (node.is_map())
     return ErrorInLine(setting.entry->line, setting.spelled() + ": expected a value, not a map");
   if (!node.is_list()) return std::string(node.text());
+  if (node.items().size() > 1 && TakesOneValue(*setting.flag))
+    return ErrorInLine(setting.entry->line, setting.spelled() + ": expected a value, not a list");
   std::vector<std::string> pieces;
   for (const YamlNode& item : node.items()) {
     if (item.is_list() || item.is_map() || item.is_null())
       return ErrorInLine(item.line, setting.spelled() + ": expected a list of values");
-    pieces.emplace_back(item.text());
+    // An item of a sequence is one name, whatever it holds.
+    const bool is_one_name = setting.flag->name == "api-requestheader-allowed-names" &&
+                             Contains(item.text(), " ") && !Contains(item.text(), ",");
+    pieces.push_back(is_one_name ? StrCat("\"", item.text(), "\"") : std::string(item.text()));
   }
   return Join(pieces, ",");
 }
 
-// As a flag would have it: the config file gives durations as whole nanoseconds.
+// As a flag would have it: etcd's config file gives durations as whole nanoseconds.
 std::string FileValue(const Flag& flag, std::string value) {
   // YAML has more words for it than flags: yes, off, …
   if (const YamlScalar word = PlainYamlScalar(value);
@@ -172,34 +191,37 @@ std::string FileValue(const Flag& flag, std::string value) {
   return flag.duration && digits ? value + "ns" : value;
 }
 
-bool AddsUp(const Flag& flag) {
-  return flag.name == "api-audiences" ||
-         (flag.name.starts_with("api-") && IsApiServerListFlag(flag.name.substr(4)));
+using GivenValues = std::map<const Flag*, std::pair<std::string, int>>;  // the value and its line
+
+absl::Status ApplySetting(Config& config, const FileSetting& setting, bool is_strict,
+                          GivenValues& given) {
+  if (setting.flag == nullptr) return ReportUnknown(setting, is_strict, config);
+  const YamlEntry& entry = *setting.entry;
+  const Flag& flag = *setting.flag;
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, Flatten(setting));
+  if (entry.value.is_null() || (flag.name == "initial-cluster-state" && text.empty()))
+    return absl::OkStatus();
+  const std::string value = FileValue(flag, text);
+  if (flag.duration && value != text && text != "0" && text.size() < kNanosecondDigits) {
+    config.warnings.push_back(StrCat("--config-file: line ", entry.line, ": as in etcd, ",
+                                     setting.spelled(), " without a unit is ", value));
+  }
+  const auto& [first_value, first_line] = given.try_emplace(&flag, value, entry.line).first->second;
+  // etcd lets a later merge key override a written key, and the YAML specification does not.
+  if (value != first_value && !AddsUp(flag) && (is_strict || entry.is_merged))
+    return ErrorInLine(entry.line,
+                       StrCat(setting.spelled(), " has another value in line ", first_line));
+  return WithPrefix(StrCat("line ", entry.line, ": "),
+                    SetFlag(config, flag, value, Lower(setting.spelled())));
 }
 
 absl::Status ApplySettings(Config& config, const std::vector<FileSetting>& settings) {
   const bool is_strict = std::ranges::any_of(settings, IsMeantForPintle);
-  std::map<const Flag*, std::pair<std::string, int>> given;  // the value and its line
-  for (const FileSetting& setting : settings) {
-    const YamlEntry& entry = *setting.entry;
-    if (setting.flag == nullptr) {
-      PINTLE_RETURN_IF_ERROR(ReportUnknown(setting, is_strict, config));
-      continue;
-    }
-    const Flag& flag = *setting.flag;
-    PINTLE_ASSIGN_OR_RETURN(const std::string text, Flatten(setting));
-    if (entry.value.is_null() || (flag.name == "initial-cluster-state" && text.empty())) continue;
-    const std::string value = FileValue(flag, text);
-    const auto& [first_value, first_line] =
-        given.try_emplace(&flag, value, entry.line).first->second;
-    // etcd lets a later merge key override a written key, and the YAML specification does not.
-    if (value != first_value && !AddsUp(flag) && (is_strict || entry.is_merged))
-      return ErrorInLine(entry.line,
-                         StrCat(setting.spelled(), " has another value in line ", first_line));
-    PINTLE_RETURN_IF_ERROR(WithPrefix(StrCat("line ", entry.line, ": "),
-                                      SetFlag(config, flag, value, Lower(setting.spelled()))));
-  }
-  return absl::OkStatus();
+  GivenValues given;
+  absl::Status errors;
+  for (const FileSetting& setting : settings)
+    base::AddErrors(errors, ApplySetting(config, setting, is_strict, given));
+  return errors;
 }
 
 absl::Status ApplyBytes(Config& config, const std::string& bytes) {

@@ -13,8 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "base/address.h"
 #include "base/go_bool.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/status_macros.h"
+#include "server/config/doubts.h"
 
 namespace pintle::server {
 namespace {
@@ -23,12 +24,32 @@ absl::Status Bad(std::string why) { return absl::InvalidArgumentError(std::move(
 
 absl::Status ErrParse() { return Bad("parse error"); }  // Go's words for all that it cannot read
 
+// The name of a Unix socket swallows the URLs after it. It may have spaces of its own.
+absl::Status DoubtOfUrls(std::string_view value) {
+  const auto holds_two = [](const std::string& url) { return url.find("://") != url.rfind("://"); };
+  return std::ranges::any_of(SplitList(value), holds_two) ? DoubtOfSeparator() : absl::OkStatus();
+}
+
 }  // namespace
 
 FlagSetter Text(FlagField<std::string> field) {
   return [field = std::move(field)](Config& config, std::string_view value) {
     field(config) = std::string(value);
-    return absl::OkStatus();
+    return DoubtOfText(value);
+  };
+}
+
+FlagSetter Path(FlagField<std::string> field) {
+  return [field = std::move(field)](Config& config, std::string_view value) {
+    field(config) = std::string(value);
+    return DoubtOfPath(value);
+  };
+}
+
+FlagSetter ByteSize(FlagSetter set) {
+  return [set = std::move(set)](Config& config, std::string_view value) -> absl::Status {
+    PINTLE_ASSIGN_OR_RETURN(const int64_t bytes, ParseBytes(value));
+    return set(config, absl::StrCat(bytes));
   };
 }
 
@@ -68,6 +89,12 @@ FlagSetter GoDuration(FlagField<absl::Duration> field) {
   };
 }
 
+FlagSetter NonNegativeDuration(FlagField<absl::Duration> field) {
+  return [set = GoDuration(std::move(field))](Config& config, std::string_view value) {
+    return value.starts_with('-') ? Bad("must not be negative") : set(config, value);
+  };
+}
+
 FlagSetter OneOf(FlagField<std::string> field, std::vector<std::string> choices) {
   return [field = std::move(field), choices = std::move(choices)](
              Config& config, std::string_view value) -> absl::Status {
@@ -82,7 +109,7 @@ FlagSetter OneOf(FlagField<std::string> field, std::vector<std::string> choices)
 FlagSetter List(FlagField<std::vector<std::string>> field) {
   return [field = std::move(field)](Config& config, std::string_view value) {
     field(config) = SplitList(value);
-    return absl::OkStatus();
+    return DoubtOfList(value);
   };
 }
 
@@ -94,7 +121,7 @@ FlagSetter Urls(FlagField<std::vector<Url>> field) {
       urls.push_back(std::move(url));
     }
     field(config) = std::move(urls);
-    return absl::OkStatus();
+    return DoubtOfUrls(value);
   };
 }
 
@@ -106,7 +133,7 @@ FlagSetter UrlTexts(FlagField<std::vector<std::string>> field) {
       urls.push_back(std::move(url.text));
     }
     field(config) = std::move(urls);
-    return absl::OkStatus();
+    return DoubtOfUrls(value);
   };
 }
 
@@ -116,6 +143,11 @@ std::vector<std::string> SplitList(std::string_view value) {
     out.emplace_back(absl::StripAsciiWhitespace(piece));
   }
   return out;
+}
+
+absl::Status DoubtOfList(std::string_view value) {
+  for (const std::string& item : SplitList(value)) PINTLE_RETURN_IF_ERROR(DoubtOfItem(item));
+  return absl::OkStatus();
 }
 
 absl::StatusOr<Url> ParseUrl(std::string_view text) {
@@ -151,9 +183,16 @@ absl::StatusOr<int64_t> ParseGoNumber(std::string_view text) {
   return negative ? -number : number;
 }
 
+absl::StatusOr<int64_t> ParseBytes(std::string_view text) {
+  absl::StatusOr<int64_t> number = ParseGoNumber(text);
+  if (number.status() != ErrParse()) return number;
+  if (const std::optional<int64_t> bytes = base::ParseByteSize(text)) return *bytes;
+  return Bad("parse error: expected bytes, or a size such as 8GB or 8GiB");
+}
+
 absl::StatusOr<absl::Duration> ParseGoDuration(std::string_view text) {
-  if (const auto duration = base::ParseGoDuration(text)) return *duration;
-  return ErrParse();
+  if (const auto duration = base::ParseDurationWithDays(text)) return *duration;
+  return Bad("parse error: expected a duration with its unit, such as 90s, 12h or 7d");
 }
 
 absl::StatusOr<bool> ParseGoTruth(std::string_view text) {

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/config/doubts.h"
 #include "server/config/flags.h"
 
 namespace pintle::server {
@@ -101,7 +102,7 @@ FlagSetter AppendTo(std::vector<std::string> net::TlsOptions::*names,
 }
 
 FlagSetter TlsText(net::TlsOptions Config::*tls, std::string net::TlsOptions::*field) {
-  return Text([=](Config& config) -> std::string& { return config.*tls.*field; });
+  return Path([=](Config& config) -> std::string& { return config.*tls.*field; });
 }
 
 FlagSetter TlsTruth(net::TlsOptions Config::*tls, bool net::TlsOptions::*field) {
@@ -114,11 +115,11 @@ std::vector<Flag> MemberFlags() {
   return {
       {"name", "default", "Human-readable name of this member.", false, Text(&Config::name)},
       {"data-dir", "${name}.etcd", "Directory for this member's WAL and store; created if missing.",
-       false, Text(&Config::data_dir)},
+       false, Path(&Config::data_dir)},
       {"wal-dir", "",
        "Dedicated WAL directory, for example on a separate disk (default: inside the data "
        "directory).",
-       false, Text(&Config::wal_dir)},
+       false, Path(&Config::wal_dir)},
       {"listen-peer-urls", "http://localhost:2380",
        "URLs to listen on for peer traffic, comma-separated.", false,
        Urls(&Config::listen_peer_urls)},
@@ -139,7 +140,7 @@ std::vector<Flag> MemberFlags() {
        "intervals.",
        false, Number(&Config::election_timeout_ms, 0, kAny)},
       {"max-request-bytes", "1572864", "Maximum size of a client request, in bytes.", false,
-       SetMaxRequestBytes},
+       ByteSize(SetMaxRequestBytes)},
       {"max-txn-ops", "128", "Maximum number of operations in a transaction.", false,
        AtMost(&Config::max_txn_ops, 100000, "max-txn-ops")},
       {"snapshot-catchup-entries",
@@ -337,6 +338,7 @@ absl::Status SetLogOutputs(Config& config, std::string_view value) {
   }
   std::sort(outputs.begin(), outputs.end());
   outputs.erase(std::unique(outputs.begin(), outputs.end()), outputs.end());
+  for (const std::string& output : outputs) PINTLE_RETURN_IF_ERROR(DoubtOfPath(output));
   return absl::OkStatus();
 }
 
@@ -429,7 +431,7 @@ std::vector<Flag> UpkeepFlags() {
       {"quota-backend-bytes", "0",
        "Store size in bytes above which the NOSPACE alarm is raised and only deletes and "
        "compactions are accepted; 0: 2147483648, negative: no limit.",
-       false, SetQuota},
+       false, ByteSize(SetQuota)},
       {"auto-compaction-mode", "periodic",
        "Auto-compaction mode, which sets the unit of the retention: periodic or revision.", false,
        SetCompactionMode},

@@ -1,5 +1,6 @@
 // The rows of the Kubernetes API's flags: kube-apiserver's, with api- in front.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -7,6 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "re2/re2.h"
+#include "server/config/doubts.h"
 #include "server/config/flags.h"
 #include "server/kube/authorization/authorization_config.h"
 
@@ -31,12 +34,31 @@ FlagField<T> Hook(ApiConfig::Webhook ApiConfig::*webhook, T ApiConfig::Webhook::
 }
 
 // As kube-apiserver's lists, and unlike etcd's: a repeated flag adds to it.
-FlagSetter GrowingList(FlagField<std::vector<std::string>> field) {
-  return [field = std::move(field)](Config& config, std::string_view value) {
-    std::vector<std::string>& list = field(config);
-    for (std::string& each : SplitList(value)) list.push_back(std::move(each));
-    return absl::OkStatus();
+FlagSetter GrowingList(FlagField<std::vector<std::string>> field,
+                       absl::Status (*doubt_of)(std::string_view) = DoubtOfItem) {
+  return [field = std::move(field), doubt_of](Config& config, std::string_view value) {
+    absl::Status doubt;
+    for (std::string& each : SplitList(value)) {
+      doubt.Update(doubt_of(each));
+      field(config).push_back(std::move(each));
+    }
+    return doubt;
   };
+}
+
+// A common name may have spaces. It then needs double quotes, which kube-apiserver removes too.
+absl::Status SetAllowedNames(Config& config, std::string_view value) {
+  absl::Status doubt;
+  for (const std::string& name : SplitList(value)) {
+    const bool is_quoted = name.size() > 2 && name.starts_with('"') && name.ends_with('"');
+    config.api.requestheader_allowed_names.push_back(is_quoted ? name.substr(1, name.size() - 2)
+                                                               : name);
+    if (!is_quoted) doubt.Update(DoubtOfItem(name));
+  }
+  if (doubt != DoubtOfSeparator()) return doubt;
+  return Doubt(
+      absl::StrCat(doubt.message(),
+                   "; put a name with spaces in a YAML sequence, or in a flag in double quotes"));
 }
 
 absl::Status SetAuthorizationModes(Config& config, std::string_view value) {
@@ -72,20 +94,15 @@ absl::Status SetServiceRange(Config& config, std::string_view value) {
   return absl::OkStatus();
 }
 
-FlagSetter NonNegativeDuration(FlagField<absl::Duration> field) {
-  return [set = GoDuration(std::move(field))](Config& config, std::string_view value) {
-    return value.starts_with('-') ? absl::InvalidArgumentError("must not be negative")
-                                  : set(config, value);
-  };
-}
-
 Flag DurationFlag(std::string_view name, std::string_view fallback, std::string_view help,
                   FlagField<absl::Duration> field) {
-  return {name, fallback, help, false, NonNegativeDuration(std::move(field)), {}, true};
+  return {name, fallback, help, false, NonNegativeDuration(std::move(field))};
 }
 
 // claim=value, comma separated.
 absl::Status SetRequiredClaims(Config& config, std::string_view value) {
+  static const LazyRE2 kSeveral = {R"(\s=|=\s|=(?s:.*)[;\s]\S+=)"};
+  absl::Status doubt;
   for (const std::string& pair : SplitList(value)) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
@@ -93,8 +110,10 @@ absl::Status SetRequiredClaims(Config& config, std::string_view value) {
           absl::StrCat("'", pair, "' is not of the form claim=value"));
     }
     config.api.oidc.required_claims[pair.substr(0, equals)] = pair.substr(equals + 1);
+    if (RE2::PartialMatch(pair, *kSeveral))
+      doubt = Doubt("only commas separate the pairs, and spaces are part of a claim or its value");
   }
-  return absl::OkStatus();
+  return doubt;
 }
 
 std::vector<Flag> AccessFlags() {
@@ -113,28 +132,28 @@ std::vector<Flag> AccessFlags() {
        "Allow serving the API on a non-loopback address without TLS or authentication.", true,
        Truth(Api(&ApiConfig::insecure))},
       {"api-tls-cert-file", "", "Server certificate file for the API (PEM, default: --cert-file).",
-       false, Text(Tls(&net::TlsOptions::cert_file))},
+       false, Path(Tls(&net::TlsOptions::cert_file))},
       {"api-tls-private-key-file", "", "Key file for --api-tls-cert-file.", false,
-       Text(Tls(&net::TlsOptions::key_file))},
+       Path(Tls(&net::TlsOptions::key_file))},
       {"api-client-ca-file", "", "CA bundle for authenticating API clients by certificate (PEM).",
-       false, Text(Tls(&net::TlsOptions::trusted_ca_file))},
+       false, Path(Tls(&net::TlsOptions::trusted_ca_file))},
       {"api-proxy-client-cert-file", "",
        "Client certificate file for requests to aggregated API servers (PEM).", false,
-       Text(Api(&ApiConfig::proxy_client_cert_file))},
+       Path(Api(&ApiConfig::proxy_client_cert_file))},
       {"api-proxy-client-key-file", "", "Key file for --api-proxy-client-cert-file.", false,
-       Text(Api(&ApiConfig::proxy_client_key_file))},
+       Path(Api(&ApiConfig::proxy_client_key_file))},
       {"api-requestheader-client-ca-file", "",
        "CA bundle for front proxies and the proxy client certificate; published to aggregated API "
        "servers in a ConfigMap.",
-       false, Text(Api(&ApiConfig::requestheader_client_ca_file))},
+       false, Path(Api(&ApiConfig::requestheader_client_ca_file))},
       {"api-requestheader-allowed-names", "",
        "Common names allowed in a front proxy's certificate (default: any).", false,
-       GrowingList(Api(&ApiConfig::requestheader_allowed_names))},
+       SetAllowedNames},
       {"api-anonymous-auth", "true", "Treat requests without credentials as system:anonymous.",
        true, Truth(Api(&ApiConfig::anonymous_auth))},
       {"api-token-auth-file", "",
        "Static token file, with lines of the form token,user,uid,\"group1,group2\".", false,
-       Text(Api(&ApiConfig::token_auth_file))},
+       Path(Api(&ApiConfig::token_auth_file))},
       {"api-enable-bootstrap-token-auth", "true",
        "Accept the bootstrap tokens in kube-system's Secrets, which kubeadm join uses.", true,
        Truth(Api(&ApiConfig::enable_bootstrap_token_auth))},
@@ -154,7 +173,7 @@ std::vector<Flag> ServingFlags() {
       {"api-flags-from", "",
        "File with kube-apiserver's command line, or its static pod manifest. The api- flags are "
        "applied after it.",
-       false, Text(Api(&ApiConfig::flags_from))},
+       false, Path(Api(&ApiConfig::flags_from))},
       {"api-tls-min-version", "", "VersionTLS12 or VersionTLS13 (default: --tls-min-version).",
        false, SetApiTlsVersion},
       {"api-tls-cipher-suites", "",
@@ -189,7 +208,7 @@ std::vector<Flag> ServingFlags() {
        false, SetGoawayChance},
       {"api-egress-selector-config-file", "",
        "EgressSelectorConfiguration file: proxies for connections to nodes and webhooks.", false,
-       Text(Api(&ApiConfig::egress_selector_config_file))},
+       Path(Api(&ApiConfig::egress_selector_config_file))},
       {"api-enable-aggregator-routing", "false",
        "Call webhooks and aggregated APIs at an endpoint of their Service, not at its cluster IP.",
        true, Truth(Api(&ApiConfig::enable_aggregator_routing))},
@@ -216,9 +235,9 @@ std::vector<Flag> AuthenticationFlags() {
   return {
       {"api-authentication-config", "",
        "AuthenticationConfiguration file, with JWT issuers and the paths for anonymous access.",
-       false, Text(Api(&ApiConfig::authentication_config))},
+       false, Path(Api(&ApiConfig::authentication_config))},
       {"api-authentication-token-webhook-config-file", "", "Kubeconfig of a TokenReview webhook.",
-       false, Text(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
+       false, Path(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
       {"api-authentication-token-webhook-version", "v1beta1",
        "Version of the TokenReviews that the authentication webhook gets: v1 or v1beta1.", false,
        OneOf(Hook(kWebhook, &ApiConfig::Webhook::version), {"v1", "v1beta1"})},
@@ -249,9 +268,9 @@ std::vector<Flag> AuthorizationFlags() {
        false, SetAuthorizationModes},
       {"api-authorization-config", "",
        "AuthorizationConfiguration file, instead of --api-authorization-mode.", false,
-       Text(Api(&ApiConfig::authorization_config))},
+       Path(Api(&ApiConfig::authorization_config))},
       {"api-authorization-webhook-config-file", "", "Kubeconfig of the authorization webhook.",
-       false, Text(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
+       false, Path(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
       {"api-authorization-webhook-version", "v1beta1",
        "Version of the SubjectAccessReviews that the authorization webhook gets: v1 or v1beta1.",
        false, OneOf(Hook(kWebhook, &ApiConfig::Webhook::version), {"v1", "v1beta1"})},
@@ -272,7 +291,7 @@ std::vector<Flag> AdmissionFlags() {
       {"api-disable-admission-plugins", "", "Admission plugins to disable, comma-separated.", false,
        GrowingList(Api(&ApiConfig::disabled_admission_plugins))},
       {"api-admission-control-config-file", "", "AdmissionConfiguration file.", false,
-       Text(Api(&ApiConfig::admission_control_config_file))},
+       Path(Api(&ApiConfig::admission_control_config_file))},
       {"api-allow-privileged", "true", "Allow privileged containers.", true,
        Truth(Api(&ApiConfig::allow_privileged))},
       {"api-default-not-ready-toleration-seconds", "300",
@@ -293,20 +312,16 @@ std::vector<Flag> TokenFlags() {
       {"api-service-account-signing-key-file", "",
        "Private key file for signing service account tokens (PEM, default: generated and rotated "
        "with --keyring).",
-       false, Text(Api(&ApiConfig::service_account_signing_key_file))},
+       false, Path(Api(&ApiConfig::service_account_signing_key_file))},
       {"api-service-account-key-file", "",
        "Additional key files for verifying service account tokens, comma-separated.", false,
-       GrowingList(Api(&ApiConfig::service_account_key_files))},
+       GrowingList(Api(&ApiConfig::service_account_key_files), DoubtOfPath)},
       {"api-service-account-jwks-uri", "",
        "JWKS URI in the service account issuer's discovery document (default: served by this API).",
        false, Text(Api(&ApiConfig::service_account_jwks_uri))},
-      {"api-service-account-max-token-expiration",
-       "0s",
+      {"api-service-account-max-token-expiration", "0s",
        "Maximum lifetime of a service account token; 0: none, or one year with generated keys.",
-       false,
-       GoDuration(Api(&ApiConfig::service_account_max_token_expiration)),
-       {},
-       true},
+       false, GoDuration(Api(&ApiConfig::service_account_max_token_expiration))},
       {"api-service-account-extend-token-expiration", "true",
        "Keep the token that is mounted into a pod valid for up to a year, while the pod exists.",
        true, Truth(Api(&ApiConfig::service_account_extend_token_expiration))},
@@ -317,8 +332,12 @@ std::vector<Flag> TokenFlags() {
 }
 
 absl::Status SetKubeletAddressTypes(Config& config, std::string_view value) {
+  constexpr size_t kTypes = 5;
+  std::vector<std::string>& types = config.api.kubelet_preferred_address_types;
+  // kube-apiserver's default has every type, so a type that is added to it would never be tried.
+  if (std::set(types.begin(), types.end()).size() == kTypes) types.clear();
   for (const std::string& type : SplitList(value)) {
-    config.api.kubelet_preferred_address_types.push_back(type);
+    types.push_back(type);
     if (type != "InternalIP" && type != "ExternalIP" && type != "Hostname" &&
         type != "InternalDNS" && type != "ExternalDNS") {
       return absl::InvalidArgumentError(
@@ -333,12 +352,12 @@ std::vector<Flag> KubeletFlags() {
       {"api-kubelet-client-certificate", "",
        "Client certificate file for kubelet connections such as logs and exec (PEM, default: "
        "issued from --keyring).",
-       false, Text(Api(&ApiConfig::kubelet_client_certificate))},
+       false, Path(Api(&ApiConfig::kubelet_client_certificate))},
       {"api-kubelet-client-key", "", "Key file for --api-kubelet-client-certificate.", false,
-       Text(Api(&ApiConfig::kubelet_client_key))},
+       Path(Api(&ApiConfig::kubelet_client_key))},
       {"api-kubelet-certificate-authority", "",
        "CA bundle for verifying kubelet serving certificates (PEM, default: no verification).",
-       false, Text(Api(&ApiConfig::kubelet_certificate_authority))},
+       false, Path(Api(&ApiConfig::kubelet_certificate_authority))},
       {"api-kubelet-preferred-address-types", "InternalIP,ExternalIP,Hostname",
        "Node address types for kubelet connections, in order of preference.", false,
        SetKubeletAddressTypes},
@@ -363,7 +382,7 @@ std::vector<Flag> RetentionFlags() {
 std::vector<Flag> EncryptionFlags() {
   return {
       {"api-encryption-provider-config", "", "EncryptionConfiguration file for encryption at rest.",
-       false, Text(Api(&ApiConfig::encryption_provider_config))},
+       false, Path(Api(&ApiConfig::encryption_provider_config))},
       {"api-encryption-provider-config-automatic-reload", "false",
        "Reload the encryption configuration when the file changes.", true,
        Truth(Api(&ApiConfig::encryption_provider_config_automatic_reload))},
@@ -391,10 +410,10 @@ std::vector<Flag> AuditFlags() {
   return {
       {"api-audit-log-path", "",
        "Audit log file, with one JSON line per event; '-': standard output.", false,
-       Text(Api(&ApiConfig::audit_log_path))},
+       Path(Api(&ApiConfig::audit_log_path))},
       {"api-audit-policy-file", "",
        "Audit policy file (default: the metadata of writes, denied requests and Secret reads).",
-       false, Text(Api(&ApiConfig::audit_policy_file))},
+       false, Path(Api(&ApiConfig::audit_policy_file))},
       {"api-audit-log-maxsize", "100", "Size in megabytes at which the audit log is rotated.",
        false, Number(Rotation(&LogRotation::max_megabytes), 1, 1 << 20)},
       {"api-audit-log-maxage", "0", "Days to keep rotated audit log files; 0: unlimited.", false,
@@ -403,7 +422,7 @@ std::vector<Flag> AuditFlags() {
        false, Number(Rotation(&LogRotation::max_backups), 0, 1 << 20)},
       {"api-audit-webhook-config-file", "",
        "Kubeconfig file of a webhook that gets the audit events.", false,
-       Text(Api(&ApiConfig::audit_webhook_config_file))},
+       Path(Api(&ApiConfig::audit_webhook_config_file))},
       {"api-audit-webhook-mode", "batch",
        "batch, or blocking to send each event at once. Requests never wait.", false,
        OneOf(Api(&ApiConfig::audit_webhook_mode), {"batch", "blocking"})},
@@ -430,10 +449,10 @@ std::vector<Flag> AuditFlags() {
        Truth(AuditHook(&AuditWebhookOptions::truncates))},
       {"api-audit-webhook-truncate-max-batch-size", "10485760",
        "With truncation, the bytes in one batch.", false,
-       Number(AuditHook(&AuditWebhookOptions::truncate_max_batch_bytes), 0, INT64_MAX)},
+       ByteSize(Number(AuditHook(&AuditWebhookOptions::truncate_max_batch_bytes), 0, INT64_MAX))},
       {"api-audit-webhook-truncate-max-event-size", "102400",
        "With truncation, the bytes in one event.", false,
-       Number(AuditHook(&AuditWebhookOptions::truncate_max_event_bytes), 0, INT64_MAX)},
+       ByteSize(Number(AuditHook(&AuditWebhookOptions::truncate_max_event_bytes), 0, INT64_MAX))},
   };
 }
 
@@ -446,7 +465,7 @@ std::vector<Flag> OidcFlags() {
       {"api-oidc-client-id", "", "OIDC client ID that tokens must be issued for.", false,
        Text(Oidc(&OidcOptions::client_id))},
       {"api-oidc-ca-file", "", "CA bundle for the OIDC provider (default: system roots).", false,
-       Text(Oidc(&OidcOptions::ca_file))},
+       Path(Oidc(&OidcOptions::ca_file))},
       {"api-oidc-username-claim", "sub", "OIDC claim to use as the username.", false,
        Text(Oidc(&OidcOptions::username_claim))},
       {"api-oidc-username-prefix", "",

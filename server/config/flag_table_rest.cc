@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "base/status_macros.h"
+#include "re2/re2.h"
+#include "server/config/doubts.h"
 #include "server/config/flags.h"
 
 namespace pintle::server {
@@ -21,16 +22,19 @@ bool IsDuration(std::string_view fallback) {
 absl::Status SetPrefixBudgets(Config& config, std::string_view value) {
   constexpr size_t kMaxBudgets = 10'000;
   constexpr int64_t kMaxBudgetBytes = int64_t{1} << 40;
+  // A prefix may have any character, but one that holds a whole budget is two budgets.
+  static const LazyRE2 kHoldsBudget = {R"(=\s*\d[\w.]*[\s;:|&]|\n|^\[?['"])"};
   config.prefix_budgets.clear();
   for (const std::string& item : SplitList(value)) {
     const size_t equals = item.rfind('=');
     const int64_t bytes =
-        equals == item.npos ? -1 : ParseGoNumber(item.substr(equals + 1)).value_or(-1);
+        equals == item.npos ? -1 : ParseBytes(item.substr(equals + 1)).value_or(-1);
     // A space before the sign would make a prefix that no key has.
     if (equals == 0 || bytes < 0 || bytes > kMaxBudgetBytes || item[equals - 1] == ' ') {
-      return absl::InvalidArgumentError(
-          "expected PREFIX=BYTES, such as /tenant/=1073741824, but got " + Quoted(item));
+      return absl::InvalidArgumentError("expected PREFIX=BYTES, such as /tenant/=1GiB, but got " +
+                                        Quoted(item));
     }
+    if (RE2::PartialMatch(item.substr(0, equals), *kHoldsBudget)) return DoubtOfSeparator();
     if (!config.prefix_budgets.emplace(item.substr(0, equals), bytes).second)
       return absl::InvalidArgumentError(Quoted(item.substr(0, equals)) + " has two budgets");
   }
@@ -232,19 +236,23 @@ std::vector<Flag> ObsoleteRows() {
 
 // Most settings beside it are switches, so it is easily mistaken for one.
 absl::Status SetArchive(Config& config, std::string_view value) {
-  const std::string given(value);
-  const std::string word = absl::AsciiStrToLower(given);
-  const bool is_off = word == "false" || word == "no" || word == "off" || word == "0";
-  config.archive.url = is_off ? std::string(ArchiveConfig::kNone) : given;
-  if (word == "true" || word == "yes" || word == "on" || word == "1")
-    return absl::InvalidArgumentError(
-        "it takes a directory, an S3 URL or 'none'; for a directory of that name, write ./" +
-        given);
-  return absl::OkStatus();
+  const bool is_off = MeansNoArchive(value);
+  config.archive.url = is_off ? std::string_view(ArchiveConfig::kNone) : value;
+  const absl::Status doubt = is_off ? absl::OkStatus() : DoubtOfPath(value);
+  if (doubt.ok()) return absl::OkStatus();
+  return Doubt("it takes a directory, an S3 URL or 'none': " + std::string(doubt.message()));
 }
 
-FlagSetter ArchiveText(std::string ArchiveConfig::*field) {
-  return Text([field](Config& config) -> std::string& { return config.archive.*field; });
+absl::Status SetMemoryLimit(Config& config, std::string_view value) {
+  constexpr int64_t kLeastBytes = int64_t{1} << 20;
+  PINTLE_RETURN_IF_ERROR(Number(&Config::memory_limit_bytes, 0, int64_t{1} << 50)(config, value));
+  if (config.memory_limit_bytes == 0 || config.memory_limit_bytes >= kLeastBytes)
+    return absl::OkStatus();
+  return Doubt("that is less than 1 MiB; give a unit, as in 512MiB");
+}
+
+FlagSetter ArchivePath(std::string ArchiveConfig::*field) {
+  return Path([field](Config& config) -> std::string& { return config.archive.*field; });
 }
 
 }  // namespace
@@ -256,7 +264,7 @@ std::vector<Flag> OwnFlags() {
       {"memory-limit-bytes", "0",
        "Memory that caches and clients' buffers are sized for; 0: the cgroup's limit, or the "
        "machine's memory.",
-       false, Number(&Config::memory_limit_bytes, 0, int64_t{1} << 50)},
+       false, ByteSize(SetMemoryLimit)},
       {"prefix-budget-bytes", "",
        "Comma-separated list of PREFIX=BYTES. A put fails if it would take the keys under a "
        "prefix, "
@@ -272,34 +280,27 @@ std::vector<Flag> OwnFlags() {
       {"accept-data-loss", "false",
        "Start although --force-new-cluster would lose writes, or a migration etcd's v2 keys.", true,
        Truth(&Config::accept_data_loss)},
-      {"backup-max-age",
-       "48h0m0s",
+      {"backup-max-age", "48h0m0s",
        "Warn when the cluster's last backup is older than this; 0: never. Without an archive, up "
        "to 48h means a day.",
-       false,
-       GoDuration(&Config::backup_max_age),
-       {},
-       true},
+       false, NonNegativeDuration(FieldOf(&Config::backup_max_age))},
       {"archive", "",
        "Archive every write to this directory or s3://BUCKET/PREFIX; 'none': do not warn that "
        "there is no archive.",
        false, SetArchive},
-      {"archive-retention",
-       "168h0m0s",
-       "How far back the archive can be restored; 0: forever.",
-       false,
-       GoDuration([](Config& config) -> absl::Duration& { return config.archive.retention; }),
-       {},
-       true},
+      {"archive-retention", "168h0m0s", "How far back the archive can be restored; 0: forever.",
+       false, NonNegativeDuration([](Config& config) -> absl::Duration& {
+         return config.archive.retention;
+       })},
       {"archive-key-file", "", "Encrypt the archive with the first key in this file.", false,
-       ArchiveText(&ArchiveConfig::key_file)},
+       ArchivePath(&ArchiveConfig::key_file)},
       {"archive-credentials-file", "",
        "AWS credentials file for the archive's bucket (default: the AWS_* variables).", false,
-       ArchiveText(&ArchiveConfig::credentials_file)},
+       ArchivePath(&ArchiveConfig::credentials_file)},
       {"keyring", "",
        "The cluster's keyring file, from 'pintle cluster create' or 'pintle certs'. It replaces "
        "the flags for URLs, members and TLS, and turns the Kubernetes API on (see --api-enabled).",
-       false, Text(&Config::keyring)},
+       false, Path(&Config::keyring)},
       {"tls-san", "",
        "Further host names and addresses for the certificates that the member makes from its "
        "keyring, such as a load balancer's.",

@@ -10,6 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/edit_distance.h"
+#include "base/status_macros.h"
+#include "server/config/config_keys.h"
+#include "server/config/doubts.h"
 
 namespace pintle::server {
 namespace {
@@ -50,6 +53,21 @@ bool IsDefault(const Flag& flag, std::string_view value) {
   return on.ok() && *on == (flag.fallback == "true");
 }
 
+absl::Status RunSetter(Config& config, const Flag& flag, std::string_view value,
+                       const std::string& where, bool is_upstreams) {
+  absl::Status status = flag.set == nullptr ? absl::OkStatus() : flag.set(config, value);
+  if (status.ok()) return status;
+  const std::string what =
+      absl::StrCat("value ", Quoted(value), " for ", where, ": ", status.message());
+  if (IsDoubt(status) && is_upstreams) {
+    config.warnings.push_back("doubtful " + what);
+    return absl::OkStatus();
+  }
+  const bool switched = flag.boolean && where.starts_with('-');
+  return {IsDoubt(status) ? absl::StatusCode::kInvalidArgument : status.code(),
+          absl::StrCat("invalid ", switched ? "boolean " : "", what)};
+}
+
 }  // namespace
 
 const std::vector<Flag>& Flags() {
@@ -83,17 +101,16 @@ const Flag* NearestFlag(std::string_view name) {
   return FindFlag(NearestName(name, names));
 }
 
+absl::Status SetApiServerFlag(Config& config, const Flag& flag, std::string_view value,
+                              std::string_view spelled) {
+  return RunSetter(config, flag, value, std::string(spelled), /*is_upstreams=*/true);
+}
+
 absl::Status SetFlag(Config& config, const Flag& flag, std::string_view value,
                      std::string_view spelled) {
   const std::string where(spelled);
-  if (flag.set != nullptr) {
-    if (const absl::Status status = flag.set(config, value); !status.ok()) {
-      const bool switched = flag.boolean && where.starts_with('-');
-      return absl::Status(status.code(),
-                          absl::StrCat("invalid ", switched ? "boolean " : "", "value ",
-                                       Quoted(value), " for ", where, ": ", status.message()));
-    }
-  }
+  config.given[std::string(flag.name)] = value;
+  PINTLE_RETURN_IF_ERROR(RunSetter(config, flag, value, where, !IsOwnFlag(flag)));
   if (flag.standing == FlagStanding::kNoEffect && !IsDefault(flag, value))
     config.warnings.push_back(
         absl::StrCat(where, " has no effect in Pintle: ", std::string(flag.help)));

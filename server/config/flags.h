@@ -29,7 +29,7 @@ struct Flag {
   bool boolean = false;
   FlagSetter set;  // of those that are not kBuilt: checks only; null: takes everything
   std::vector<std::string_view> older;  // further spellings, of other releases
-  bool duration = false;                // the config file may give nanoseconds
+  bool duration = false;                // in etcd's config file, a number is nanoseconds
   FlagStanding standing = FlagStanding::kBuilt;
   std::string_view section;  // heading in --help
 };
@@ -46,6 +46,9 @@ std::string_view NearestName(std::string_view name, const std::vector<std::strin
 // Sets it, or says why not. `spelled`: how the user wrote it, for the message.
 absl::Status SetFlag(Config& config, const Flag& flag, std::string_view value,
                      std::string_view spelled);
+// The same for a flag on kube-apiserver's command line, where a doubt is only a warning.
+absl::Status SetApiServerFlag(Config& config, const Flag& flag, std::string_view value,
+                              std::string_view spelled);
 
 std::string Quoted(std::string_view text);           // as Go's %q, on one line
 std::string EnvironmentName(std::string_view flag);  // "data-dir" → "ETCD_DATA_DIR"

@@ -186,11 +186,12 @@ void UseKeyringCertificates(Config& config) {
     api.kubelet_client_certificate = folder + "/kubelet-client.crt";
     api.kubelet_client_key = folder + "/kubelet-client.key";
   }
-  if (!api.proxy_client_cert_file.empty()) return;
+  // The operator's CA would not trust the keyring's certificate.
+  if (!api.proxy_client_cert_file.empty() || !api.requestheader_client_ca_file.empty()) return;
   api.proxy_client_cert_file = folder + "/front-proxy.crt";
   api.proxy_client_key_file = folder + "/front-proxy.key";
   api.requestheader_client_ca_file = folder + "/front-proxy-ca.crt";
-  api.requestheader_allowed_names = {keyring::kProxyCommonName};
+  api.requestheader_allowed_names.emplace_back(keyring::kProxyCommonName);
 }
 
 }  // namespace pintle::server

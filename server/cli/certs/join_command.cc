@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/status_macros.h"
 #include "server/cli/certs/api_keyring.h"
 #include "server/cli/client/connector.h"
@@ -49,7 +49,8 @@ bool IsCidr(const std::string& text) {
 
 absl::StatusOr<keyring::JoinSettings> SettingsOf(const JoinArguments& arguments,
                                                  const keyring::Keyring& keyring) {
-  const absl::Duration ttl = base::ParseGoDuration(arguments.ttl).value_or(absl::ZeroDuration());
+  const absl::Duration ttl =
+      base::ParseDurationWithDays(arguments.ttl).value_or(absl::ZeroDuration());
   if (ttl <= absl::ZeroDuration() || ttl > absl::Hours(24 * 365)) {
     return absl::InvalidArgumentError("--ttl must be a positive duration of at most 8760h");
   }

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/cli/cluster/setup.h"
@@ -79,7 +79,7 @@ absl::Status ClusterCommand(CLI::App& app, Context& context) {
   AddOption(app, "--timeout DURATION", timeout, "How long to wait for the other machines")
       ->capture_default_str();
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  const std::optional<absl::Duration> patience = base::ParseGoDuration(timeout);
+  const std::optional<absl::Duration> patience = base::ParseDurationWithDays(timeout);
   if (!patience) return context.UsageError("--timeout must be a duration, such as 10m");
   request.deadline = base::MonotonicNow() + *patience;
   request.check_address = !skip_address_check;

@@ -33,6 +33,7 @@
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/own_writes.h"
 #include "server/config/config_file.h"
+#include "server/config/doubts.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
@@ -83,6 +84,11 @@ std::string WithFilesMoved(const std::string& settings, const std::string& from,
     }
   }
   return absl::StrJoin(lines, "\n");
+}
+
+// The second line is that of packages up to 1.3.0.
+bool MayBePackaged(const std::string& line) {
+  return line == "archive:" || line == "api-audit-log-maxbackup: 10";
 }
 
 // Without the lines of the package's single member, which a keyring replaces.
@@ -184,7 +190,7 @@ absl::StatusOr<std::string> SettingsOfNewCluster(const Installation& machine,
   set("keyring", directory + "/keyring");
   text = WithConfigKey(text, "api-enabled", given.role == "store" ? "false" : "");
   set("archive", given.archive);
-  if (given.archive != ArchiveConfig::kNone && machine.config.archive.key_file.empty())
+  if (!MeansNoArchive(given.archive) && machine.config.archive.key_file.empty())
     set("archive-key-file", directory + "/archive.key");
   if (!given.archive_credentials_file.empty()) set("archive-credentials-file", directory + "/s3");
   if (!given.tls_san.empty()) set("tls-san", absl::StrJoin(given.tls_san, ","));
@@ -227,7 +233,7 @@ absl::Status CheckSettingsAgree(const Config& config, const ClusterSettings& set
   const char* flag = nullptr;
   if (!settings.role.empty() && (settings.role == "store") == config.api_enabled) flag = "--role";
   const auto location = [](const std::string& url) {
-    return archive::DirectoryOf(url).value_or(url);
+    return MeansNoArchive(url) ? ArchiveConfig::kNone : archive::DirectoryOf(url).value_or(url);
   };
   if (!settings.archive.empty() && location(settings.archive) != location(config.archive.url))
     flag = "--archive";
@@ -311,7 +317,7 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRe
       const std::string text(absl::StripLeadingAsciiWhitespace(line));
       return !text.empty() && text[0] != '#' && !offered.contains(line) &&
              !line.starts_with("name:") && !line.starts_with("data-dir:") &&
-             !line.starts_with("wal-dir:") && !line.starts_with("api-audit-log-maxbackup:");
+             !line.starts_with("wal-dir:") && !MayBePackaged(line);
     };
     const auto lost = std::ranges::find_if(lines, would_be_lost);
     if (lost != lines.end() || offer.settings.empty()) {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
 #include "proto/etcd/rpc.pb.h"
@@ -97,7 +97,7 @@ absl::StatusOr<std::string> TokenOptions::Token() const {
 }
 
 absl::StatusOr<absl::Duration> TokenOptions::Ttl() const {
-  const std::optional<absl::Duration> ttl = base::ParseGoDuration(ttl_);
+  const std::optional<absl::Duration> ttl = base::ParseDurationWithDays(ttl_);
   if (ttl && *ttl >= absl::Seconds(1) && *ttl <= absl::Hours(87600)) return *ttl;
   return absl::InvalidArgumentError("a token's lifetime must be between 1s and 87600h");
 }

@@ -6,7 +6,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/human_units.h"
 #include "base/status_macros.h"
+#include "server/config/doubts.h"
+#include "server/config/flag_setters.h"
 #include "server/keyring/join_token.h"
 
 namespace pintle::server::cli {
@@ -47,6 +50,38 @@ const CLI::Option* FindMisplacedToken(const CLI::App& app) {
       return option;
   }
   return nullptr;
+}
+
+// A group or a user may be a distinguished name, which has commas of its own.
+std::string CheckOneName(const std::string& name) {
+  const bool is_list =
+      name.find_first_of(",;\n") != std::string::npos && name.find('=') == std::string::npos;
+  return is_list ? "it takes one name; repeat the option for several" : "";
+}
+
+std::string CheckNamesPath(const std::string& path) {
+  return DoubtOfText(path).ok() ? "" : std::string(DoubtOfPath(path).message());
+}
+
+std::string RewriteAsBytes(std::string& text) {
+  const absl::StatusOr<int64_t> bytes = ParseBytes(text);
+  if (!bytes.ok()) return std::string(bytes.status().message());
+  if (base::ParseByteSize(text)) text = std::to_string(*bytes);
+  return "";
+}
+
+// The word that stands for a value in the help says how to read it, for every command alike.
+void CheckValuesByType(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) {
+    const std::string type = option->get_type_name();
+    const std::string name = option->get_name();
+    // These are etcd's and etcdctl's, and keep their meaning.
+    if (name == "--data-dir" || name == "--wal-dir" || option->get_group() == "Connection")
+      continue;
+    if (type == "FILE" || type == "DIR") option->check(CheckNamesPath);
+    if (type == "BYTES") option->transform(CLI::Validator(RewriteAsBytes, ""));
+    if (name == "--group" || name == "--by") option->check(CheckOneName);
+  }
 }
 
 }  // namespace
@@ -98,6 +133,7 @@ absl::Status Context::Parse(CLI::App& app) {
     member.member_flags.assign(separator + 1, own.end());
     own.erase(separator, own.end());
   }
+  CheckValuesByType(app);
   absl::Status parsed;
   try {
     app.parse(std::vector<std::string>(own.rbegin(), own.rend()));

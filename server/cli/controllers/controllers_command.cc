@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
@@ -29,13 +29,13 @@ struct Flags {
   client::StatusAddresses addresses;
 };
 
-// Durations as Go writes them: 40s, 5m, 1m30s.
 void AddDuration(CLI::App& app, const std::string& name, absl::Duration& value,
                  const std::string& help) {
   app.add_option_function<std::string>(
          name,
          [&value, name](const std::string& text) {
-           const absl::Duration parsed = base::ParseGoDuration(text).value_or(absl::ZeroDuration());
+           const absl::Duration parsed =
+               base::ParseDurationWithDays(text).value_or(absl::ZeroDuration());
            if (parsed <= absl::ZeroDuration()) {
              throw CLI::ValidationError(
                  name, absl::StrCat("'", text, "' is not a positive duration such as 40s or 5m"));

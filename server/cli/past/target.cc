@@ -39,6 +39,9 @@ absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::str
         absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not TYPE/NAME")),
         "For an etcd key, use --etcd-key or --prefix.");
   }
+  // A name may have these characters, but a type has none, so it would match nothing.
+  if (parts.front().find_first_of(" \t\n;") != std::string::npos)
+    return absl::InvalidArgumentError(absl::StrCat("\"", text, "\": only commas separate types"));
   Target target;
   const std::pair<std::string, std::string> type =
       absl::StrSplit(absl::AsciiStrToLower(parts.front()), absl::MaxSplits('.', 1));

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "base/crypto/digest.h"
 #include "base/crypto/signed_token.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/mutex.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
@@ -121,7 +121,7 @@ absl::StatusOr<std::shared_ptr<const Jwt>> Jwt::FromFlag(std::string_view flag) 
   absl::Duration time_to_live = kDefaultTtl;
   const auto ttl = options.find("ttl");
   if (ttl != options.end() && !ttl->second.empty())
-    time_to_live = base::ParseGoDuration(ttl->second).value_or(-absl::InfiniteDuration());
+    time_to_live = base::ParseDurationWithDays(ttl->second).value_or(-absl::InfiniteDuration());
   if (time_to_live < absl::ZeroDuration()) {
     return BadFlag(absl::StrCat("ttl ", ttl->second, " is not a valid duration"));
   }

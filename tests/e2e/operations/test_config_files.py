@@ -10,7 +10,7 @@ from tests.lib.api_server import ApiServer
 from tests.lib.cluster import Cluster
 from tests.lib.member import Member, wait_ready
 from tests.lib.pki import Authority, client_tls
-from tests.lib.processes import main, run, temporary_directory
+from tests.lib.processes import KUBECTL, ROOT, main, pintle, run, temporary_directory
 
 LINE_ENDS = ("\n", "\r\n", "\r")
 TOKENS = '# token,user,uid,groups\nfirst,ann,1,dev\n\nsecond,bob,2,"system:masters,ops"\n'
@@ -85,6 +85,28 @@ class ConfigFiles(unittest.TestCase):
             api.wait_for_log("keeping the previous one", number)
             api.create(CORE + "/secrets", {"metadata": {"name": f"s{number}"}})
             self.assertTrue(api.gateway.get(f"/registry/secrets/default/s{number}").startswith(b"k8s:enc:aescbc:"))
+
+    def test_the_packaged_file_overrides_nothing(self):
+        packaged = Path(ROOT, "deploy/install/pintle.yaml").read_text(encoding="utf-8")
+        for line, says in (("data-dir: /srv/pintle", "data-dir has another value"), ("quota-backend-byte: 1", "unknown key")):
+            done = pintle("upgrade", "check", "--config-file", self.write("pintle.yaml", f"{line}\n{packaged}", "\n"), check=False)
+            self.assertIn(says, done.stdout)
+        self.assertNotRegex(packaged, "(?m)^api-")  # it would override the file of api-flags-from
+
+    def test_kubectl_reads_the_names_in_a_kubeconfig(self):
+        pintle("certs", "1=10.0.0.1", "no=10.0.0.2", cwd=self.folder)
+        text = pintle("kubeconfig", "--keyring=1.keyring", "--user=José: #1", cwd=self.folder).stdout
+        names = run(KUBECTL, "--kubeconfig", self.write("kubeconfig", text, "\n"), "config", "view", "-o",
+                    "jsonpath={.current-context} {.clusters[*].name} {.users[0].name}").stdout
+        self.assertEqual(names, "1 1 no José: #1")
+
+    def test_options_that_would_be_misread(self):
+        pintle("certs", "m1=127.0.0.1", cwd=self.folder)
+        for words, says in ((("certs", "--out=None", "m1=127.0.0.1"), "write ./None"),
+                            (("kubeconfig", "--keyring=m1.keyring", "--group=dev,ops"), "repeat"),
+                            (("history", "--from=.", "--kind=pods secrets"), "only commas"),
+                            (("rollback", "--quota-backend-bytes=8G"), "8GiB")):
+            self.assertIn(says, pintle(*words, cwd=self.folder, check=False).stderr)
 
     def test_errors_name_the_file_and_the_line(self):
         encryption = "api-encryption-provider-config"

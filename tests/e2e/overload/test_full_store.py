@@ -222,7 +222,7 @@ class Budgets(unittest.TestCase):
         self.member.gateway.must("kv/deleterange", {"key": encoded("/a/0")})
 
     def test_a_mistyped_budget_stops_the_start(self):
-        for value in ("/a/", "/a/=1GB", "=5", "/a/=-1", "/a/ = 5", "/a/=1,/a/=2"):
+        for value in ("/a/", "/a/=1G", "=5", "/a/=-1", "/a/ = 5", "/a/=1,/a/=2"):
             done = pintle(*self.member.command("--prefix-budget-bytes=" + value)[1:], check=False)
             self.assertRegex(done.stderr, "prefix-budget-bytes.*(expected PREFIX=BYTES|two budgets)")
 

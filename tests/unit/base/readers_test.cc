@@ -5,6 +5,7 @@
 
 #include "base/address.h"
 #include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/small_file.h"
 #include "base/text_file.h"
 
@@ -56,6 +57,19 @@ TEST(GoDuration, TakesOnlyWhatGoTakes) {
   EXPECT_EQ(ParseGoDuration("0"), absl::ZeroDuration());
   for (const char* bad : {"", "1", "s", "1d", "inf", "2562048h"})
     EXPECT_EQ(ParseGoDuration(bad), std::nullopt) << bad;
+}
+
+TEST(HumanUnits, DaysComeFirst) {
+  EXPECT_EQ(ParseDurationWithDays("1.5d30m"), absl::Hours(36) + absl::Minutes(30));
+  for (const char* bad : {"7", "d", "1h1d", "1d1", "1d-1h", "1w", "106752d"})
+    EXPECT_EQ(ParseDurationWithDays(bad), std::nullopt) << bad;
+}
+
+TEST(HumanUnits, SizesNeedAnUnambiguousUnit) {
+  EXPECT_EQ(ParseByteSize("8 gb"), 8'000'000'000);
+  EXPECT_EQ(ParseByteSize("0.5Ti"), int64_t{1} << 39);
+  for (const char* bad : {"", "8", "8G", "8i", "-1GB", "1.2.3GB", "0.1B", "99999999TB"})
+    EXPECT_EQ(ParseByteSize(bad), std::nullopt) << bad;
 }
 
 TEST(ParseAddress, UnescapesNothing) {

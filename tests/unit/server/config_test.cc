@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "base/advice.h"
+#include "server/config/config_keys.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
 
@@ -564,11 +565,11 @@ TEST_F(ConfigFile, TlsSitsInMaps) {
 }
 
 // etcd's own reader takes durations as whole nanoseconds, and no others.
-TEST_F(ConfigFile, EveryDurationMayBeGivenInNanoseconds) {
+TEST_F(ConfigFile, EveryDurationOfEtcdMayBeGivenInNanoseconds) {
   int durations = 0;
   for (const Flag& flag : Flags()) {
     const bool duration = !ParseGoNumber(flag.fallback).ok() && ParseGoDuration(flag.fallback).ok();
-    if (!duration && flag.name != "backend-batch-interval") continue;
+    if (IsOwnFlag(flag) || (!duration && flag.name != "backend-batch-interval")) continue;
     ++durations;
     const auto parsed = ParseFile(std::string(flag.name) + ": 300000000\n");
     EXPECT_TRUE(parsed.ok()) << flag.name << parsed.status();
@@ -636,7 +637,8 @@ TEST(Flags, EveryRowHasHelpAndTakesItsDefault) {
   for (const Flag& flag : Flags()) {
     EXPECT_TRUE(!flag.help.empty() || flag.standing == FlagStanding::kObsolete) << flag.name;
     if (flag.set == nullptr) continue;
-    if (flag.fallback.empty() || flag.fallback.find('<') != std::string_view::npos) continue;
+    if (flag.fallback.empty() || flag.fallback.find_first_of("<$") != std::string_view::npos)
+      continue;
     Config config;
     EXPECT_TRUE(flag.set(config, flag.fallback).ok()) << flag.name;
   }
