@@ -193,6 +193,16 @@ class DeletedDefaultObjects(unittest.TestCase):
         self.member.start("--quota-backend-bytes=2000000", wait=False)  # /health fails during an alarm
         wait_for("/readyz", lambda: self.member.api.status("/readyz") == 200)
 
+    def test_a_member_writes_them_although_their_kind_is_blocked(self):
+        def create():
+            return self.member.api.request("POST", self.CLASSES, {
+                "metadata": {"generateName": "large-"}, "value": 1, "description": "x" * 30_000})[0]
+        while create() == 201:
+            pass
+        self.restart_without_them()
+        self.assertEqual(self.member.api.status(self.CLASSES + "/system-node-critical"), 200)
+        self.assertEqual(create(), 507)
+
     def test_a_member_is_ready_without_them_while_the_store_rejects_all_writes(self):
         while self.member.etcdctl("put", "plain", "x" * 100_000, check=False).returncode == 0:
             pass
