@@ -1,9 +1,12 @@
 #include "server/archive/reader/archived_users.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string_view>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
@@ -22,6 +25,17 @@ bool IsKeyOfLease(std::string_view key) {
 
 bool IsKeyOfUserOrRole(std::string_view key) {
   return key.starts_with(kv::auth::RoleKey("")) || key.starts_with(kv::auth::UserKey(""));
+}
+
+std::string KeyOfAuthSwitch() { return kv::ServerKey(kv::auth::kAuthMetaName); }
+
+std::map<std::string, std::string> UsersAndRolesOf(const Contents& contents) {
+  std::map<std::string, std::string> found;
+  ForEachEntry(contents.entries, [&](std::string_view key, std::string_view value) {
+    if (IsKeyOfUserOrRole(key)) found.emplace(key, value);
+    return true;
+  });
+  return found;
 }
 
 // Whether a step of the clock between a change and its file's date may have put the change on the
@@ -75,6 +89,9 @@ void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& c
         change.at.revision == moment_.revision && MayBeMisdated(change.at, name, moment_.until);
     TakeChange(change);
   }
+  if (!contents->has_all_changes && !has_passed_ &&
+      (!incomplete_ || EndsBefore(*incomplete_, name)))
+    incomplete_ = name;
   const bool is_nearest_copy = !contents->has_all_changes && name.has_records() &&
                                name.last == moment_.revision &&
                                moment_.until == absl::InfinitePast();
@@ -86,20 +103,19 @@ void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& c
 
 void ArchivedUsers::TakeEntries(const FileName& name, const Contents& contents) {
   of_entries_ = {name, contents.index, contents.auth};
-  entries_.clear();
-  ForEachEntry(contents.entries, [&](std::string_view key, std::string_view value) {
-    if (IsKeyOfUserOrRole(key)) entries_.emplace(key, value);
-    return true;
-  });
+  entries_ = UsersAndRolesOf(contents);
 }
 
 void ArchivedUsers::TakeChange(const replica::StateChange& change) {
   const replica::TimeMark& at = change.at;
-  if (at.revision > moment_.revision) return;
   if (at.revision == moment_.revision) {
     has_doubtful_change_ |=
         moment_.is_time_doubtful || absl::AbsDuration(at.time - moment_.until) < at.error;
-    if (at.time > moment_.until) return;
+  }
+  if (std::tie(at.revision, at.time) > std::tie(moment_.revision, moment_.until)) {
+    if (change.key == KeyOfAuthSwitch() && (!next_switch_ || change.index < next_switch_->index))
+      next_switch_ = change;
+    return;
   }
   replica::StateChange& last = changes_[change.key];
   if (change.index >= last.index) last = change;
@@ -135,7 +151,7 @@ absl::Status ArchivedUsers::FindLostCopy(const ArchiveFiles& files) {
 }
 
 void ArchivedUsers::ApplyChanges(Replayed& replayed) const {
-  const std::string switch_key = kv::ServerKey(kv::auth::kAuthMetaName);
+  const std::string switch_key = KeyOfAuthSwitch();
   replayed.auth = entries_;
   if (!newest_.auth.empty()) replayed.auth[switch_key] = newest_.auth;
   for (const auto& [key, value] : leases_) replayed.leases[key] = value;
@@ -157,6 +173,65 @@ void ArchivedUsers::ApplyChanges(Replayed& replayed) const {
   }
 }
 
+absl::StatusOr<std::optional<std::pair<FileName, Contents>>> ArchivedUsers::ReadNextCopy(
+    const ArchiveFiles& files) const {
+  // Of a backlog, only the last part has the settings. After so many, a base is nearer.
+  constexpr size_t kMaxSegments = 32;
+  const Series& series = *moment_.series;
+  const auto is_later = [&](const FileName& name) {
+    return !Precedes(name) && EndsBefore(newest_.name, name);
+  };
+  std::vector<FileName> names;
+  std::ranges::copy_if(series.segments, std::back_inserter(names), is_later);
+  if (names.size() > kMaxSegments) names.resize(kMaxSegments);
+  if (const auto base = std::ranges::find_if(series.bases, is_later); base != series.bases.end())
+    names.insert(std::ranges::upper_bound(names, *base, EndsBefore), *base);
+  for (const FileName& name : names) {
+    absl::StatusOr<Contents> contents = files.Read(series.Path(name));
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+    if (contents.ok() && !contents->auth.empty()) return std::pair(name, *std::move(contents));
+  }
+  return std::nullopt;
+}
+
+// Every such change raises the auth revision by one, and that small record is kept even where the
+// change itself is too large.
+bool ArchivedUsers::IsUnchangedSinceCopy() const {
+  if (!next_switch_) return false;
+  const auto copy = kv::auth::ParseSwitch(newest_.auth);
+  const auto next = kv::auth::ParseSwitch(next_switch_->value);
+  return copy && next && next->enabled == copy->enabled && next->revision == copy->revision + 1;
+}
+
+absl::StatusOr<bool> ArchivedUsers::MayLackRevocation(const ArchiveFiles& files,
+                                                      Replayed& replayed) const {
+  // In format 1, a change from before the time may be in a file that has not been read.
+  const bool is_format1 = newest_.name.is_format1();
+  const bool is_time =
+      moment_.until != absl::InfinitePast() && moment_.until != absl::InfiniteFuture();
+  const bool has_incomplete_file = incomplete_ && EndsBefore(newest_.name, *incomplete_);
+  const bool may_have_lost =
+      has_incomplete_file || (is_format1 && is_time && !has_passed_ && Precedes(newest_.name));
+  if (newest_.auth.empty() || !may_have_lost || IsUnchangedSinceCopy()) return false;
+  PINTLE_ASSIGN_OR_RETURN(const auto next, ReadNextCopy(files));
+  const std::string settings = replayed.auth[KeyOfAuthSwitch()];
+  const bool is_enabled = kv::auth::ParseSwitch(settings).value_or(kv::auth::AuthSwitch()).enabled;
+  if (!next) return has_incomplete_file && (is_enabled || settings != newest_.auth);
+  const auto& [name, copy] = *next;
+  if (copy.auth == newest_.auth) return false;
+  if (!copy.has_users) return true;
+  std::map<std::string, std::string> later = UsersAndRolesOf(copy);
+  later[KeyOfAuthSwitch()] = settings;
+  if (copy.auth == settings) {
+    replayed.auth = std::move(later);
+    return false;
+  }
+  // Format 1 dates no change, so every new user would be a doubt. It revokes nothing, though.
+  const auto later_settings = kv::auth::ParseSwitch(copy.auth);
+  return !name.is_format1() || !later_settings || later_settings->enabled != is_enabled ||
+         !std::ranges::includes(later, replayed.auth);
+}
+
 absl::Status ArchivedUsers::Finish(const ArchiveFiles& files, Replayed& replayed) {
   if (has_doubtful_change_) {
     return base::WithAdvice(
@@ -174,6 +249,7 @@ absl::Status ArchivedUsers::Finish(const ArchiveFiles& files, Replayed& replayed
   }
   replayed.origin.level = level_;
   ApplyChanges(replayed);
+  PINTLE_ASSIGN_OR_RETURN(replayed.may_lack_revocation, MayLackRevocation(files, replayed));
   return absl::OkStatus();
 }
 

@@ -40,7 +40,8 @@ struct Replayed {
   std::map<std::string, std::string> leases;
   std::map<std::string, std::string> auth;
   std::set<kv::LeaseId> live_leases;  // those that are known to exist, with or without keys
-  bool auth_may_be_outdated = false;
+  bool auth_may_be_outdated = false;  // because a file cannot be read
+  bool may_lack_revocation = false;   // users or roles were changed, and no file says when or how
 };
 
 struct ReplayOptions {

@@ -96,6 +96,15 @@ class ArchivePast final : public Past {
           {{"an unreadable file of the archive may have changed etcd's users or roles",
             "Put back the file that `pintle archive verify` names."}});
     }
+    if (replayed.may_lack_revocation) {
+      const std::string loss =
+          "the archive has not recorded every change of etcd's users and roles around that moment, "
+          "so the state may have a permission that had been revoked";
+      if (!accepts_loss_)
+        return RefuseLosses(
+            {{loss, "Choose a later state, or check the roles after the restore."}});
+      Warn(loss);
+    }
     PINTLE_RETURN_IF_ERROR(fold.Finish(moment.revision, replayed));
     return replayed;
   }

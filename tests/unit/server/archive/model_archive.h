@@ -59,7 +59,7 @@ class ModelArchive {
 
   std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
     FileName name = NameOf(first, last, contents);
-    contents.has_all_changes = !name.is_format1();
+    contents.has_all_changes = !name.is_format1() && !loses_changes;
     for (int64_t revision = first; revision <= last; ++revision) {
       AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
       const absl::Time time = lag > 0 ? ClockAt(last + lag) : ClockAt(revision);
@@ -133,6 +133,7 @@ class ModelArchive {
   std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
   std::set<kv::LeaseId> leases;                                // in a base
   uint64_t writer = 0;                                         // 0: each has another
+  bool loses_changes = false;
   int64_t lag = 0;  // revisions by which their writer was catching up
 
   size_t threads = 0;
