@@ -135,6 +135,7 @@ std::string EncodeContents(const Contents& contents) {
   }
   message.set_feature_level(origin.level.level);
   message.set_downgrade_target(origin.level.downgrade_target);
+  message.set_retention_ms(absl::ToInt64Milliseconds(origin.retention));
   if (!origin.epochs.empty()) message.set_epochs(EncodeEpochChain(origin.epochs));
   message.set_entries(contents.entries);
   message.set_index(contents.index);
@@ -159,6 +160,7 @@ bool DecodeContents(std::string_view payload, Contents& contents) {
       .data_dirs = {message.data_dirs().begin(), message.data_dirs().end()},
       .settings_ids = {message.settings_ids().begin(), message.settings_ids().end()}};
   contents.origin.level = {message.feature_level(), message.downgrade_target()};
+  contents.origin.retention = absl::Milliseconds(message.retention_ms());
   contents.entries = std::move(*message.mutable_entries());
   contents.index = message.index();
   contents.auth = message.auth();

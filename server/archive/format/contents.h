@@ -25,6 +25,7 @@ struct Origin {
   std::vector<uint64_t> settings_ids{};
   replica::ClusterLevel level{};  // release 1.2.0 wrote none
   replica::EpochChain epochs{};   // up to the file's end; empty in format 1
+  absl::Duration retention{};     // the writer's; zero: for ever, or unknown
 
   bool SharesDataWith(const Origin& other) const;
   bool DescendsFrom(uint64_t timeline_id) const;

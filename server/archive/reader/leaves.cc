@@ -139,8 +139,11 @@ class LeafFinder {
     for (size_t i = 1; i < leaf.intervals.size(); ++i) {
       const FileName& end = leaf.intervals[i - 1].end;
       const FileName& base = leaf.intervals[i].base;
-      // Retention always leaves two bases.
-      if (EndsBefore(base, all_.bases.back()) && MayBeKeptForClone(leaf, files, end, base.last))
+      // Retention always leaves two bases, and all files after the newest that has outlived it.
+      const bool has_expired = origin.retention > absl::ZeroDuration() &&
+                               files.back().time - base.time >= origin.retention;
+      if (has_expired && EndsBefore(base, all_.bases.back()) &&
+          MayBeKeptForClone(leaf, files, end, base.last))
         leaf.kept_for_clones.insert(end.last);
     }
     return leaf;

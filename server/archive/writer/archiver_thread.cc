@@ -151,7 +151,10 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
                 });
     while (!slot->is_filled && member_ != nullptr && (!is_stopping_ || is_last))
       changed_.Wait(mutex_);
-    if (slot->capture) slot->capture->origin.settings_ids = options_.settings_ids;
+    if (slot->capture) {
+      slot->capture->origin.settings_ids = options_.settings_ids;
+      slot->capture->origin.retention = options_.retention;
+    }
     return std::move(slot->capture);
   }
 

@@ -1,5 +1,6 @@
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -9,6 +10,7 @@
 #include "server/archive/reader/leaves.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
 #include "server/cli/past/archive_listing.h"
 #include "server/cli/past/export.h"
 #include "server/cli/past/past_options.h"
@@ -22,6 +24,25 @@ absl::StatusOr<std::unique_ptr<Past>> OpenArchiveOnly(const PastSource& source) 
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<Past> past, Past::Open(source));
   if (!past->is_backup()) return past;
   return absl::InvalidArgumentError(source.from + " is a backup file, not an archive");
+}
+
+// Null: nothing says that a running cluster writes this archive.
+absl::StatusOr<std::shared_ptr<Client>> ConnectToWriterOfArchive(
+    const PastOptions& past, std::optional<Installation> member) {
+  if (member && !past.context.member.names_one()) {
+    const std::string& own = member->config.archive.url;
+    const std::optional<std::string> directory = archive::DirectoryOf(past.source.from);
+    if (own != past.source.from && !(directory && IsSameFile(*directory, own))) member.reset();
+  }
+  // Whatever listens on a stopped member's port is another cluster.
+  const bool is_members =
+      past.context.endpoint.empty() &&
+      (past.context.member.names_one() || VariableOrEmpty("ETCDCTL_ENDPOINTS").empty());
+  if (member && is_members && IdentityOf(member->config) && CheckStopped(member->config).ok()) {
+    return Obstacle(absl::StrCat("the member in ", member->config.data_dir, " is not running"),
+                    "To verify without the cluster, add --offline.");
+  }
+  return ConnectToLiveStore(past, member);
 }
 
 absl::StatusOr<archive::When> ParseWithMoment(CLI::App& app, PastOptions& past) {
@@ -55,7 +76,7 @@ absl::Status ArchiveVerifyCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past));
   if (is_offline) return VerifyArchive(past.source, nullptr);
-  PINTLE_ASSIGN_OR_RETURN(const auto live, ConnectToLiveStore(past, member));
+  PINTLE_ASSIGN_OR_RETURN(const auto live, ConnectToWriterOfArchive(past, member));
   return VerifyArchive(past.source, live.get());
 }
 
@@ -64,6 +85,8 @@ absl::Status ArchiveExportCommand(CLI::App& app, Context& context) {
   std::string file;
   AddOption(app, "FILE", file, "Backup file to write")->required();
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWithMoment(app, past));
+  if (file.find("://") != std::string::npos)
+    return context.UsageError("FILE must be a local file, since an export is not encrypted");
   PINTLE_ASSIGN_OR_RETURN(const auto source, OpenArchiveOnly(past.source));
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, source->Find(when));
   PINTLE_ASSIGN_OR_RETURN(const std::string state,

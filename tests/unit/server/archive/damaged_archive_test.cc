@@ -262,6 +262,7 @@ std::set<int64_t> KeptForClones(ModelArchive& archive) {
 TEST(Leaves, AMissingFileBeforeAnIdleCloneIsAFaultAndHidesNoEarlierState) {
   for (const bool clone_has_base : {false, true}) {
     ModelArchive archive;
+    archive.origin.retention = absl::Milliseconds(1);
     archive.BeginEpoch(1, 1);
     archive.Chain(1, 5);
     const uint64_t after_fork = ModelArchive::IndexOf(6) + 1;
@@ -274,8 +275,25 @@ TEST(Leaves, AMissingFileBeforeAnIdleCloneIsAFaultAndHidesNoEarlierState) {
   }
 }
 
+TEST(Leaves, LostSegmentsAfterAForkAreAFaultUntilTheyWouldHaveExpired) {
+  for (const int retention_seconds : {0, 60, 3600}) {
+    ModelArchive archive;
+    archive.origin.retention = absl::Seconds(retention_seconds);
+    archive.BeginEpoch(1, 1);
+    const Origin original = archive.origin;
+    archive.Chain(2, 4);
+    archive.BeginEpoch(4, 4);
+    archive.Segment(5, 5);
+    archive.origin = original;
+    archive.Chain(20, 28);
+    archive.Base(28);
+    EXPECT_EQ(KeptForClones(archive).contains(4), retention_seconds == 60);
+  }
+}
+
 TEST(Leaves, WhatRetentionKeepsForClonesIsRestoredAndNoFault) {
   ModelArchive archive;
+  archive.origin.retention = absl::Milliseconds(1);
   archive.BeginEpoch(1, 1);
   const Origin original = archive.origin;
   for (const int64_t fork : {4, 12}) {
