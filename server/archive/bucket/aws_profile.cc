@@ -52,17 +52,20 @@ absl::StatusOr<AwsSections> ReadAwsSections(const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSettingLines(path));
   AwsSections sections;
   std::string section;
-  std::string service;  // in [services NAME], a line such as "s3 =" begins one's settings
+  std::string service;  // a line such as "s3 =" begins one's settings
   for (const std::string& line : lines) {
-    if (line.starts_with('[')) section = AwsSectionName(line);
+    if (line.starts_with('[')) {
+      section = AwsSectionName(line);
+      service.clear();
+    }
     const size_t separator = line.find_first_of(line.starts_with('$') ? "=" : "=:");
     if (line.find_first_of("[#;") == 0 || separator == std::string::npos) continue;
-    const std::string name = AwsSettingName(line.substr(0, separator));
+    std::string name = AwsSettingName(line.substr(0, separator));
     const std::string value = line.substr(separator + 1);
-    if (section.starts_with("services ")) {
-      if (BareAwsValue(value).empty()) service = name;
-      if (service != "s3") continue;
-    }
+    const bool has_services = section.starts_with("services ");
+    if (BareAwsValue(value).empty() && (has_services || name == "s3" || name == "s3api"))
+      service = has_services ? name : "s3";
+    if (name == "endpoint_url" && !service.empty()) name = absl::StrCat(service, ".", name);
     // The quotes of a command belong to its words.
     sections[section].settings[name] = {name == "credential_process" ? value : BareAwsValue(value),
                                         path};
@@ -80,9 +83,10 @@ void MergeAwsSection(AwsSections& sections, const std::string& wanted, AwsProfil
   const bool is_default = wanted.empty() || wanted == "default";
   const bool has_headers = sections.size() > sections.count("");
   MergeAwsSettings(sections[is_default ? "default" : wanted], profile);
-  AwsProfile& s3 = sections["services " + profile.Get("services")];
-  if (!s3.Get("endpoint_url").empty())
-    profile.settings["endpoint_url"] = s3.settings["endpoint_url"];
+  const AwsProfile& services = sections["services " + profile.Get("services")];
+  for (const char* name : {"s3.endpoint_url", "sts.endpoint_url"}) {
+    if (!services.Get(name).empty()) profile.settings[name] = services.settings.at(name);
+  }
   if (!is_default && has_headers) return;
   for (auto& [name, section] : sections) {
     if (name.empty() || absl::EqualsIgnoreCase(name, "default")) MergeAwsSettings(section, profile);

@@ -34,13 +34,26 @@ const char* DomainOfPartition(const std::string& region) {
   return "amazonaws.com";
 }
 
+// `service`: "s3" or "sts". As in AWS's SDKs, variables come before the profile, and in each, the
+// service's own setting before the one for all services.
+std::string EndpointOfService(const std::string& service,
+                              const std::vector<std::string>& environment,
+                              const AwsProfile& profile) {
+  for (const std::string& url :
+       {VariableIn(environment, "AWS_ENDPOINT_URL_" + absl::AsciiStrToUpper(service)),
+        VariableIn(environment, "AWS_ENDPOINT_URL"), profile.Get(service + ".endpoint_url")}) {
+    if (!url.empty()) return url;
+  }
+  return profile.Get("endpoint_url");
+}
+
 S3Parameters DefaultS3Parameters(const std::vector<std::string>& environment,
                                  const AwsProfile& profile) {
   const auto first = [&](std::initializer_list<const char*> variables, const char* setting) {
     const std::string value = FirstVariableIn(environment, variables);
     return value.empty() ? profile.Get(setting) : value;
   };
-  return {{"endpoint", first({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "endpoint_url")},
+  return {{"endpoint", EndpointOfService("s3", environment, profile)},
           {"region", first({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region")},
           {"ca-file", first({"AWS_CA_BUNDLE"}, "ca_bundle")},
           {"addressing", ""},
@@ -144,7 +157,7 @@ absl::StatusOr<S3Address> S3Address::Parse(const std::string& url,
   address.region = parameters["region"].empty() ? "us-east-1" : parameters["region"];
   if (!IsRegionName(address.region)) return BadArchiveUrl("the region is malformed");
   if (!IsRegionName(own_region)) own_region = address.region;
-  address.sts_url = FirstVariableIn(environment, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
+  address.sts_url = EndpointOfService("sts", environment, profile);
   if (address.sts_url.empty())
     address.sts_url = absl::StrCat("https://sts.", own_region, ".", DomainOfPartition(own_region));
   address.ca_file = parameters["ca-file"];

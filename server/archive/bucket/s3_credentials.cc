@@ -237,8 +237,10 @@ absl::StatusOr<std::string> CredentialSource::AssumeRole(const AwsProfile& profi
     const std::string code = XmlTextAt(xml, "/ErrorResponse/Error/Code");
     const std::string said = absl::StrReplaceAll(
         code + " " + XmlTextAt(xml, "/ErrorResponse/Error/Message"), {{token, "(the token)"}});
+    // STS also calls a token invalid if it has failed to fetch the issuer's keys.
     const bool may_pass = response->status >= 500 || response->status == 429 ||
-                          code == "Throttling" || code == "IDPCommunicationError";
+                          code == "Throttling" || code == "IDPCommunicationError" ||
+                          code == "InvalidIdentityToken";
     return absl::Status(
         may_pass ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
         absl::StrCat(sts_.url, ": status ", response->status, " ",

@@ -15,6 +15,7 @@ class FakeSts(http.server.ThreadingHTTPServer):
         self.token = "a+b.c"
         self.lifetime = 3600
         self.failures = 0  # the next requests get 503
+        self.rejections = 0  # the next requests get InvalidIdentityToken
         self.forms: list[dict[str, str]] = []
         add_cleanup(serve_in_background(self))
 
@@ -36,7 +37,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if sts.failures > 0:
             sts.failures -= 1
             status, body = 503, ""
-        elif form["WebIdentityToken"] != sts.token:
+        elif form["WebIdentityToken"] != sts.token or sts.rejections > 0:
+            sts.rejections -= 1
             status, body = 400, ("<ErrorResponse><Error><Code>InvalidIdentityToken</Code>"
                                  f"<Message>{form['WebIdentityToken']}</Message></Error></ErrorResponse>")
         sts.forms.append(form)

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "server/archive/bucket/s3_address.h"
+
 namespace pintle::server::archive {
 namespace {
 
@@ -84,11 +86,23 @@ TEST_F(AwsFiles, AKeyDoesNotGetTheTokenOfAnother) {
   EXPECT_EQ(Read("", {"HOME=" + home_}), "a b ");
 }
 
-TEST_F(AwsFiles, AServicesSectionNamesTheEndpoint) {
-  const std::string file = Write(
-      "[default]\ncredential_process = p\nendpoint_url = any\nservices = own\n"
-      "[services own]\ns3 =\n  endpoint_url = right\nsts =\n  endpoint_url = other");
-  EXPECT_EQ(AwsProfile::Read(file, {}).value().Get("endpoint_url"), "right");
+TEST_F(AwsFiles, AProfileNamesTheEndpointsOfS3AndSts) {
+  const auto endpoints = [&](const std::string& lines, const std::vector<std::string>& variables) {
+    const AwsProfile profile =
+        AwsProfile::Read(Write("[default]\ncredential_process = p\n" + lines), {}).value();
+    const S3Address address = S3Address::Parse("s3://b", variables, profile).value();
+    return address.endpoint.host + " " + address.sts_url;
+  };
+  const std::string any = "endpoint_url = http://any\n";
+  const std::string s3 = "s3 =\n  endpoint_url = http://s3\n";
+  const std::string sts = "sts =\n  endpoint_url = http://sts\n";
+  const std::string services = "services = own\n[services own]\n";
+  EXPECT_EQ(endpoints(any, {}), "any http://any");
+  EXPECT_EQ(endpoints(any + services + s3, {}), "s3 http://any");
+  EXPECT_EQ(endpoints(any + services + sts + "sqs =\n  endpoint_url = x", {}), "any http://sts");
+  EXPECT_EQ(endpoints(services + s3 + sts, {"AWS_ENDPOINT_URL_STS=http://set"}), "s3 http://set");
+  for (const std::string& only_s3 : {s3, services + s3})
+    EXPECT_EQ(endpoints(only_s3, {}), "s3 https://sts.us-east-1.amazonaws.com");
 }
 
 TEST_F(AwsFiles, ACommandMayBeQuotedWholeOrBeginWithVariables) {
