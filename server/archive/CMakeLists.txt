@@ -24,6 +24,7 @@ pintle_sources(pintle_archive
     bucket/s3_xml.cc
     format/archive_files.cc
     format/coverage.cc
+    format/encrypted_backup.cc
     format/envelope.cc
     format/keys.cc
     format/listing.cc

@@ -56,6 +56,9 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdSnapshot::Open(storage::FileSy
   if (magic == "PK" || magic == "\x1f\x8b")
     return absl::FailedPreconditionError(absl::StrCat(
         path, " is compressed: unpack it with ", magic == "PK" ? "unzip" : "gunzip", " first"));
+  if (magic == "PI")  // server/archive/format/encrypted_backup.h
+    return absl::FailedPreconditionError(
+        path + " is encrypted: decrypt it with `pintle snapshot decrypt` first");
   snapshot->has_hash_ = bytes % kSectorBytes == Sha256::kBytes;
   if (snapshot->has_hash_) {
     bytes -= Sha256::kBytes;

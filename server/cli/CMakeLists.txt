@@ -1,7 +1,7 @@
 pintle_sources(pintle_server
   COLD
-    backup/backup_place.cc
     backup/new_member.cc
+    backup/pruning.cc
     backup/restore.cc
     backup/save.cc
     backup/snapshot_command.cc
@@ -88,6 +88,7 @@ pintle_sources(pintle_server
     past/archive_listing.cc
     past/archive_past.cc
     past/backup_past.cc
+    past/backup_place.cc
     past/cause_finder.cc
     past/change_author.cc
     past/differences.cc

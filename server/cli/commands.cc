@@ -107,7 +107,7 @@ constexpr Command kCommands[] = {
 
     {.summary = "Backup and repair commands"},
     {"snapshot", nullptr, 0, "Save, inspect and restore backups", "",
-     "etcdctl and etcdutl read the same format."},
+     "etcdctl and etcdutl read the same format, unless a backup is encrypted."},
     {"snapshot save", SnapshotSaveCommand,
      kOnCluster | kAsClient | kMakesChanges | kBadInputFails | kMayLoseData,
      "Save a member's snapshot to a file, to S3 or to the standard output",
@@ -115,6 +115,9 @@ constexpr Command kCommands[] = {
      "If ETCDCTL_ENDPOINTS names one member, it is the default for --endpoint."},
     {"snapshot status", SnapshotStatusCommand, kBadInputFails,
      "Show the hash, revision, key count and size of a snapshot file", "backup.db -w table"},
+    {"snapshot decrypt", SnapshotDecryptCommand, kBadInputFails,
+     "Write an encrypted backup in plaintext, as etcdutl needs it",
+     "encrypted.db backup.db --archive-key-file archive.key"},
     {"snapshot restore", SnapshotRestoreCommand,
      kOnFiles | kMakesChanges | kBadInputFails | kMayLoseData,
      "Replace the data of this machine's member with a backup, or from an archive",

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/system_cas.h"
 #include "server/archive/bucket/aws_profile.h"
@@ -53,10 +54,6 @@ absl::StatusCode CodeOfCurlError(CURLcode error) {
     default:
       return absl::StatusCode::kUnavailable;
   }
-}
-
-int AbortIfCancelled(void* is_cancelled, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return *static_cast<const std::atomic<bool>*>(is_cancelled) ? 1 : 0;
 }
 
 template <typename Function>
@@ -105,6 +102,25 @@ struct CurlClient::Library {
   decltype(&curl_slist_free_all) free_list = nullptr;
 };
 
+struct CurlClient::Watchdog {
+  // libcurl calls this at least once a second, and ends the request unless it returns 0.
+  static int OnProgress(void* data, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
+    Watchdog& own = *static_cast<Watchdog*>(data);
+    const absl::Time now = base::MonotonicNow();
+    if (std::exchange(own.bytes, received + sent) != received + sent) own.last_byte = now;
+    own.is_silent = own.allows_slowness() && now - own.last_byte > own.max_silence;
+    return own.is_cancelled || own.is_silent ? 1 : 0;
+  }
+
+  bool allows_slowness() const { return max_silence > absl::ZeroDuration(); }
+
+  const std::atomic<bool>& is_cancelled;
+  absl::Duration max_silence;
+  curl_off_t bytes = 0;
+  absl::Time last_byte = base::MonotonicNow();
+  bool is_silent = false;
+};
+
 std::string CurlClient::Response::Header(const std::string& name) const {
   const auto found = headers.find(name);
   return found == headers.end() ? "" : found->second;
@@ -148,15 +164,17 @@ void CurlClient::SetProxy(void* handle, const std::string& url) {
             FirstVariableIn(environment_, {"no_proxy", "NO_PROXY"}).c_str());
 }
 
-void CurlClient::SetLimits(void* handle, const std::atomic<bool>& is_cancelled) {
+void CurlClient::SetLimits(void* handle, Watchdog& watchdog) {
   curl_.set(handle, CURLOPT_NOSIGNAL, 1L);
   curl_.set(handle, CURLOPT_CONNECTTIMEOUT, 10L);
-  curl_.set(handle, CURLOPT_LOW_SPEED_LIMIT, 1024L);
-  curl_.set(handle, CURLOPT_LOW_SPEED_TIME, 20L);
-  curl_.set(handle, CURLOPT_TIMEOUT, 600L);
+  if (!watchdog.allows_slowness()) {
+    curl_.set(handle, CURLOPT_LOW_SPEED_LIMIT, 1024L);
+    curl_.set(handle, CURLOPT_LOW_SPEED_TIME, 20L);
+  }
+  curl_.set(handle, CURLOPT_TIMEOUT, watchdog.allows_slowness() ? 6 * 3600L : 600L);
   curl_.set(handle, CURLOPT_NOPROGRESS, 0L);
-  curl_.set(handle, CURLOPT_XFERINFOFUNCTION, AbortIfCancelled);
-  curl_.set(handle, CURLOPT_XFERINFODATA, &is_cancelled);
+  curl_.set(handle, CURLOPT_XFERINFOFUNCTION, Watchdog::OnProgress);
+  curl_.set(handle, CURLOPT_XFERINFODATA, &watchdog);
 }
 
 absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
@@ -173,7 +191,8 @@ absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
 
   Response response;
   std::array<char, CURL_ERROR_SIZE> error{};
-  SetLimits(handle, is_cancelled);
+  Watchdog watchdog{is_cancelled, request.max_silence};
+  SetLimits(handle, watchdog);
   SetProxy(handle, request.url);
   curl_.set(handle, CURLOPT_URL, request.url.c_str());
   curl_.set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
@@ -200,6 +219,8 @@ absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
     idle_handles_.push_back(handle);
   }
   if (result == CURLE_OK) return response;
+  if (watchdog.is_silent)
+    return absl::UnavailableError("no response for " + absl::FormatDuration(request.max_silence));
   return absl::Status(CodeOfCurlError(result),
                       error.front() != '\0' ? error.data() : curl_.describe(result));
 }

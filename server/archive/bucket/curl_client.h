@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "base/mutex.h"
 
 namespace pintle::server::archive {
@@ -22,6 +23,8 @@ class CurlClient {
     std::string url;
     std::map<std::string, std::string> headers;
     std::string_view body;
+    // If it is not zero, the request may be slow, and fails only after so long without a byte.
+    absl::Duration max_silence{};
   };
   struct Response {
     int64_t status = 0;
@@ -46,11 +49,12 @@ class CurlClient {
 
  private:
   struct Library;
+  struct Watchdog;
 
   CurlClient(const Library& curl, std::string ca_file, std::vector<std::string> environment);
   void* TakeHandle();
   void SetProxy(void* handle, const std::string& url);
-  void SetLimits(void* handle, const std::atomic<bool>& is_cancelled);
+  void SetLimits(void* handle, Watchdog& watchdog);
 
   const Library& curl_;
   const std::string ca_file_;

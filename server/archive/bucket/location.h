@@ -28,7 +28,8 @@ struct Location {
   uid_t settings_owner = 0;
   bool may_prompt = false;                        // a credential_process gets the terminal
   absl::Duration retry_time = absl::Seconds(30);  // from the first failure of an outage
-  void (*warn)(const std::string&) = nullptr;     // about retries that take long; from any thread
+  absl::Duration max_retry_after{};  // a Retry-After up to this is obeyed even past `retry_time`
+  void (*warn)(const std::string&) = nullptr;  // about retries that take long; from any thread
 };
 
 // nullopt: the URL has another scheme.

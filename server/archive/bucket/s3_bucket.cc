@@ -1,5 +1,7 @@
 #include "server/archive/bucket/s3_bucket.h"
 
+#include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -18,6 +20,10 @@ namespace pintle::server::archive {
 namespace {
 
 constexpr size_t kPartBytes = size_t{32} << 20;  // S3 takes 10,000 parts
+// As long as the AWS CLI waits for a response.
+constexpr absl::Duration kSilenceOfPart = absl::Seconds(60);
+// S3 may join the parts for several minutes. Amazon's sends spaces meanwhile, but not every server.
+constexpr absl::Duration kSilenceOfCompletion = absl::Minutes(15);
 
 void AddListedEntries(const XmlTexts& page, const std::string& prefix, Listing& listing) {
   Listing::File file;
@@ -33,6 +39,48 @@ void AddListedEntries(const XmlTexts& page, const std::string& prefix, Listing& 
   }
 }
 
+// Keeps the last response, because small reads tend to lie close together.
+class RangeReader {
+ public:
+  RangeReader(S3Client& client, std::string key) : client_(client), key_(std::move(key)) {}
+
+  // It learns the object's size too.
+  absl::Status Fetch(uint64_t offset, size_t bytes) {
+    constexpr size_t kMinRangeBytes = size_t{256} << 10;
+    const uint64_t first = offset - offset % kMinRangeBytes;
+    const uint64_t end = std::max<uint64_t>(offset + bytes, first + kMinRangeBytes);
+    const std::string range = absl::StrCat("bytes=", first, "-", end - 1);
+    PINTLE_ASSIGN_OR_RETURN(S3Client::Response part,
+                            client_.Send({"GET", key_, {}, {{"range", range}}}));
+    fetched_ = std::move(part.body);
+    // Without the header, the server has sent the whole object.
+    const std::string& sent = part.headers["content-range"];
+    const bool is_range = absl::SimpleAtoi(sent.substr(sent.find('/') + 1), &size_);
+    start_ = is_range ? first : 0;
+    if (!is_range) size_ = fetched_.size();
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) {
+    if (!Has(offset, bytes)) PINTLE_RETURN_IF_ERROR(Fetch(offset, bytes));
+    if (Has(offset, bytes)) return fetched_.substr(offset - start_, bytes);
+    return absl::UnavailableError(key_ + " was replaced or cut off while it was being read");
+  }
+
+  uint64_t size() const { return size_; }
+
+ private:
+  bool Has(uint64_t offset, size_t bytes) const {
+    return offset >= start_ && offset + bytes <= start_ + fetched_.size();
+  }
+
+  S3Client& client_;
+  const std::string key_;
+  uint64_t size_ = 0;
+  uint64_t start_ = 0;  // of fetched_
+  std::string fetched_;
+};
+
 class S3Bucket final : public ObjectBucket {
  public:
   explicit S3Bucket(std::unique_ptr<S3Client> client) : client_(std::move(client)) {}
@@ -41,8 +89,7 @@ class S3Bucket final : public ObjectBucket {
     return Upload({"PUT", KeyOf(path), {}, client_->address().upload_headers, bytes}).status();
   }
 
-  absl::Status PutInParts(const std::string& path,
-                          absl::FunctionRef<absl::Status(Write)> produce) override {
+  absl::Status PutInParts(const std::string& path, ProduceBytes produce) override {
     Multipart upload{KeyOf(path)};
     std::string part;
     part.reserve(kPartBytes);
@@ -51,25 +98,22 @@ class S3Bucket final : public ObjectBucket {
       part += bytes;
       return absl::OkStatus();
     });
-    if (upload.id.empty()) return done.ok() ? Put(path, part) : done;
+    if (upload.id.empty()) {
+      PINTLE_RETURN_IF_ERROR(done);
+      return Upload(
+                 {"PUT", upload.key, {}, client_->address().upload_headers, part, kSilenceOfPart})
+          .status();
+    }
     if (done.ok()) done = SendPart(upload, part);
     if (done.ok()) done = Complete(upload);
     if (!done.ok()) client_->Send({"DELETE", upload.key, {{"uploadId", upload.id}}}).IgnoreError();
     return done;
   }
 
-  absl::Status GetInParts(const std::string& path, Write write) override {
-    for (uint64_t offset = 0, size = 1; offset < size;) {
-      const std::string range = absl::StrCat("bytes=", offset, "-", offset + kPartBytes - 1);
-      PINTLE_ASSIGN_OR_RETURN(S3Client::Response part,
-                              client_->Send({"GET", KeyOf(path), {}, {{"range", range}}}));
-      PINTLE_RETURN_IF_ERROR(write(offset, part.body));
-      offset += part.body.size();
-      // Without the header, the server has sent the whole object.
-      const std::string& sent = part.headers["content-range"];
-      if (part.body.empty() || !absl::SimpleAtoi(sent.substr(sent.find('/') + 1), &size)) break;
-    }
-    return absl::OkStatus();
+  absl::StatusOr<ByteSource> Open(const std::string& path) override {
+    const auto reader = std::make_shared<RangeReader>(*client_, KeyOf(path));
+    PINTLE_RETURN_IF_ERROR(reader->Fetch(0, 0));
+    return ByteSource{reader->size(), std::bind_front(&RangeReader::Read, reader)};
   }
 
   absl::StatusOr<std::string> Get(const std::string& path) override {
@@ -128,9 +172,10 @@ class S3Bucket final : public ObjectBucket {
         return absl::UnavailableError("the server has begun no multipart upload");
     }
     const std::string number = absl::StrCat(++upload.count);
-    PINTLE_ASSIGN_OR_RETURN(
-        auto sent,
-        Upload({"PUT", upload.key, {{"partNumber", number}, {"uploadId", upload.id}}, {}, bytes}));
+    const std::map<std::string, std::string> query = {{"partNumber", number},
+                                                      {"uploadId", upload.id}};
+    PINTLE_ASSIGN_OR_RETURN(auto sent,
+                            Upload({"PUT", upload.key, query, {}, bytes, kSilenceOfPart}));
     absl::StrAppend(&upload.parts, "<Part><PartNumber>", number, "</PartNumber><ETag>",
                     sent.headers["etag"], "</ETag></Part>");
     bytes.clear();
@@ -140,8 +185,9 @@ class S3Bucket final : public ObjectBucket {
   absl::Status Complete(const Multipart& upload) {
     const std::string list =
         "<CompleteMultipartUpload>" + upload.parts + "</CompleteMultipartUpload>";
-    PINTLE_ASSIGN_OR_RETURN(const auto ended,
-                            Upload({"POST", upload.key, {{"uploadId", upload.id}}, {}, list}));
+    PINTLE_ASSIGN_OR_RETURN(
+        const auto ended,
+        Upload({"POST", upload.key, {{"uploadId", upload.id}}, {}, list, kSilenceOfCompletion}));
     // S3 sends the status before it has joined the parts.
     if (HasXmlRoot(ended.xml, "/CompleteMultipartUploadResult")) return absl::OkStatus();
     return absl::UnavailableError("the server has not confirmed the multipart upload");

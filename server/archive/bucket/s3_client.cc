@@ -44,7 +44,8 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
     const absl::Duration left = *outage_start + retry_time - base::MonotonicNow();
     if (left <= absl::ZeroDuration() && attempt > 1) return absl::UnavailableError(error);
     if (attempt > kQuietAttempts || left < retry_time / 2) Announce(error, retry_time);
-    if (!BackOff(attempt, std::min(failure->retry_after, left)))
+    if (!BackOff(attempt,
+                 std::min(failure->retry_after, std::max(left, location_.max_retry_after))))
       return absl::UnavailableError(error);
   }
 }
@@ -76,9 +77,10 @@ std::optional<S3Failure> S3Client::Attempt(S3Request request, const Signing& use
   request.path.insert(0, root.path);
   request.headers["host"] = root.host;
   SignS3Request(*credentials, used.region, date, request);
-  absl::StatusOr<CurlClient::Response> received = curl_->Send(
-      {request.method, root.scheme + root.host + request.Target(), request.headers, request.body},
-      is_cancelled_);
+  absl::StatusOr<CurlClient::Response> received =
+      curl_->Send({request.method, root.scheme + root.host + request.Target(), request.headers,
+                   request.body, request.max_silence},
+                  is_cancelled_);
   if (!received.ok()) return S3Failure::OfTransport(received.status());
 
   response.xml = ParseXml(received->body);

@@ -24,6 +24,7 @@ struct S3Request {
   std::map<std::string, std::string> query{};
   std::map<std::string, std::string> headers{};  // with lowercase names
   std::string_view body{};
+  absl::Duration max_silence{};  // as in CurlClient::Request
 
   // The path and the query, escaped as they are signed.
   std::string Target() const;

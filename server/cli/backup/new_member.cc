@@ -13,9 +13,9 @@
 #include "server/archive/reader/own_series.h"
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
-#include "server/cli/backup/backup_place.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/past/backup_place.h"
 #include "server/cli/past/export.h"
 #include "server/startup/api_options.h"
 #include "server/startup/archiving.h"
@@ -59,16 +59,18 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
 
 absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
                                                           RestoreRequest& request) {
+  std::unique_ptr<Scratch> scratch;
   if (!request.file.empty() && !IsArchive(request.file)) {
-    PINTLE_RETURN_IF_ERROR(BackupPlace::Of(request.file, options).status());
-    if (options.at.empty() && options.source.series.empty()) return nullptr;
-    return options.context.UsageError("--at and --series need an archive, not a backup file");
+    PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(request.file, options));
+    if (!options.at.empty() || !options.source.series.empty())
+      return options.context.UsageError("--at and --series need an archive, not a backup file");
+    PINTLE_ASSIGN_OR_RETURN(request.file, place.Fetch(scratch));
+    return scratch;
   }
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
   options.source.from = request.file;
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
-  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::Open(options.source);
-  std::unique_ptr<Scratch> scratch;
+  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::OpenArchive(options.source);
   if (!opened.ok() && options.at.empty() && request.file.starts_with("s3://")) {
     // The URL may name a backup instead, which needs no permission to list.
     PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(request.file, options));
@@ -77,7 +79,7 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
       request.file = *copy;
       return scratch;
     }
-    if (absl::IsNotFound(opened.status()))
+    if (absl::IsNotFound(opened.status()) || absl::IsUnauthenticated(copy.status()))
       return absl::IsNotFound(copy.status()) ? opened.status() : copy.status();
   }
   // The members that start first would archive a newer state for the others.

@@ -1,4 +1,6 @@
-// Taking a backup.
+#include "server/cli/backup/save.h"
+
+#include <google/protobuf/empty.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 #include <unistd.h>
 
@@ -15,7 +17,7 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
-#include "server/cli/backup/backup_place.h"
+#include "server/cli/backup/pruning.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
@@ -23,6 +25,8 @@
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
 #include "server/etcd/cluster/backup_receipt.h"
+#include "server/etcd/etcd_face.h"
+#include "server/health/member_facts.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -68,12 +72,8 @@ std::string AddressOf(const Client& client) {
 // Tells the member when the backup was taken: by its own clock, if the file can be read back.
 absl::Status SendReceipt(Client& client, const BackupPlace& place, absl::Time taken) {
   if (place.s3 == nullptr && !place.is_output()) {
-    const auto files = storage::MakePosixFileSystem();
-    PINTLE_ASSIGN_OR_RETURN(
-        const auto snapshot,
-        backup::EtcdSnapshot::Open(*files, place.text, backup::HashCheck::kSkipped));
-    PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
-    if (origin) taken = origin->time;  // etcd's has none
+    PINTLE_ASSIGN_OR_RETURN(const auto lineage, LineageOfBackup(place, place.name));
+    if (lineage) taken = lineage->origin.time;  // etcd's has none
   }
   google::protobuf::Int64Value seconds;
   seconds.set_value(absl::ToUnixSeconds(taken));
@@ -81,6 +81,52 @@ absl::Status SendReceipt(Client& client, const BackupPlace& place, absl::Time ta
       client.Call<google::protobuf::BoolValue>(etcd::kBackupReceiptMethod, seconds).status();
   // Release 1.2.0 has counted the backup already.
   return absl::IsUnimplemented(sent) ? absl::OkStatus() : sent;
+}
+
+// nullopt: it is etcd.
+absl::StatusOr<std::optional<health::Details>> DetailsOfSavedMember(Client& client) {
+  const auto text =
+      client.Call<google::protobuf::StringValue>(etcd::kFactsMethod, google::protobuf::Empty());
+  if (absl::IsUnimplemented(text.status())) return std::nullopt;
+  PINTLE_RETURN_IF_ERROR(text.status());
+  const std::optional<health::MemberFacts> facts = health::ParseFacts(text->value());
+  if (facts && facts->details) return facts->details;
+  return absl::UnavailableError("the member has not reported its settings");
+}
+
+// Empty: the backup is not encrypted.
+absl::StatusOr<archive::Keys> KeysForBackup(Client& client, const BackupPlace& place,
+                                            const SaveOptions& options) {
+  if (place.s3 == nullptr || !options.keys.all.empty()) return options.keys;
+  PINTLE_ASSIGN_OR_RETURN(std::optional<health::Details> saved, DetailsOfSavedMember(client));
+  if (!saved) return archive::Keys();
+  // The operator might not keep another cluster's key. Its cluster ID may be the same.
+  const auto identity = options.member ? IdentityOf(options.member->config) : std::nullopt;
+  if (identity && (saved->standing.member.data_dir.low == identity->id.low ||
+                   std::ranges::count(saved->standing.listed, identity->id.low,
+                                      &replica::Standing::Listed::data_dir) > 0)) {
+    PINTLE_ASSIGN_OR_RETURN(archive::Keys keys,
+                            archive::Keys::Read(options.member->config.archive.key_file));
+    if (!keys.all.empty()) return keys;
+  }
+  if (saved->settings["archive-key-file"].empty()) return archive::Keys();
+  return Obstacle("the cluster encrypts its archive, so a backup in a bucket must be encrypted too",
+                  "Pass the cluster's key as --archive-key-file.");
+}
+
+// That of a backup that would be taken now.
+absl::StatusOr<std::optional<BackupLineage>> LineageOfMember(Client& client) {
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<health::Details> saved, DetailsOfSavedMember(client));
+  if (!saved) return std::nullopt;
+  const replica::Standing& standing = saved->standing;
+  BackupLineage lineage{{.cluster_id = standing.cluster_id,
+                         .timeline = standing.timeline,
+                         .epochs = standing.epochs.chain},
+                        standing.committed().index.value()};
+  lineage.origin.epochs.end.revision = standing.revision;
+  for (const replica::Standing::Listed& each : standing.listed)
+    lineage.origin.data_dirs.push_back(each.data_dir);
+  return lineage;
 }
 
 absl::StatusOr<std::string> CheckPlace(const BackupPlace& place) {
@@ -108,8 +154,9 @@ absl::Status DescribeSave(Client& client, const std::string& where) {
 }
 
 // `may_retry`: set if the member has failed, not the place, and another can begin anew.
-absl::Status Transfer(Client& client, const BackupPlace& place, bool& may_retry) {
-  const auto produce = [&](SnapshotWriter write) {
+absl::Status Transfer(Client& client, const BackupPlace& place, const archive::Keys& keys,
+                      bool& may_retry) {
+  return place.Write(keys, [&](SnapshotWriter write) {
     std::optional<absl::Status> written;
     const absl::Status received =
         ReceiveSnapshot(client, TerminalProgress(), [&](uint64_t at, std::string_view bytes) {
@@ -121,38 +168,45 @@ absl::Status Transfer(Client& client, const BackupPlace& place, bool& may_retry)
     // The last step can take effect although it fails, as when S3's response is lost.
     if (received.ok()) Report()["changed"] = true;
     return written && !written->ok() ? *written : received;
-  };
-  if (place.s3 != nullptr) return place.s3->PutInParts(place.name, produce);
-  if (!place.is_output()) return WriteSnapshotFile(place.text, produce);
-  return produce(
-      [](uint64_t, std::string_view bytes) { return WriteAndFlush(ReserveOutput(), bytes); });
+  });
 }
 
-absl::Status SaveFrom(Client& client, const BackupPlace& place, size_t keep, RunOptions options,
+absl::Status SaveFrom(Client& client, BackupPlace place, const SaveOptions& options,
                       bool& may_retry) {
+  const absl::StatusOr<archive::Keys> keys = KeysForBackup(client, place, options);
+  may_retry = !keys.ok() && !absl::IsFailedPrecondition(keys.status());
+  PINTLE_RETURN_IF_ERROR(keys.status());
+  const bool is_encrypted = !keys->all.empty();
+  if (is_encrypted) place.known_keys = *keys;
+  Report()["encrypted"] = is_encrypted;
   const absl::Time began = absl::Now();
   const std::optional<std::string> stale = WhyBackupMayBeStale(client);
-  if (stale && !options.accepts_loss && !place.is_output() && !place.is_stamped) {
+  if (stale && !options.run.accepts_loss && !place.is_output() && !place.is_stamped) {
     const absl::Status checked = CheckReplacesNoNewerBackup(client, place);
     may_retry = !checked.ok();
     PINTLE_RETURN_IF_ERROR(checked);
   }
-  if (options.dry_run) {
+  if (options.run.dry_run) {
     PINTLE_ASSIGN_OR_RETURN(const std::string where, CheckPlace(place));
     const absl::Status described = DescribeSave(client, where);
     may_retry = !described.ok();
     PINTLE_RETURN_IF_ERROR(described);
   } else {
-    PINTLE_RETURN_IF_ERROR(Transfer(client, place, may_retry));
+    PINTLE_RETURN_IF_ERROR(Transfer(client, place, *keys, may_retry));
     Report()["file"] = place.text;
     Say("Snapshot saved at " + place.text);
+    if (is_encrypted) Say("It is encrypted, so keep a copy of the archive's key.");
     PINTLE_RETURN_IF_ERROR(place.CheckNotInterrupted());
     if (const auto sent = stale ? absl::OkStatus() : SendReceipt(client, place, began); !sent.ok())
       Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
   }
   if (stale) Warn(*stale);
-  if (stale && keep > 0) Warn("no older backup was deleted, since this one may be outdated");
-  return stale || keep == 0 ? absl::OkStatus() : place.KeepNewest(keep, options.dry_run);
+  if (stale && options.keep > 0)
+    Warn("no older backup was deleted, since this one may be outdated");
+  if (stale || options.keep == 0) return absl::OkStatus();
+  return KeepNewest(place, options.keep, options.run.dry_run, [&] {
+    return options.run.dry_run ? LineageOfMember(client) : LineageOfBackup(place, place.name);
+  });
 }
 
 }  // namespace
@@ -191,19 +245,19 @@ bool ListsClusterOf(const Installation& member, const Connector& connector,
 }
 
 absl::Status SaveBackup(std::vector<std::shared_ptr<Client>> clients, const BackupPlace& place,
-                        size_t keep, RunOptions options) {
+                        const SaveOptions& options) {
   if (clients.size() > 1)
     std::stable_partition(clients.begin(), clients.end(),
                           [](auto& each) { return !WhyBackupMayBeStale(*each); });
   Report()["deleted"] = nlohmann::json::array();
   // The part that a killed run has left may take the space that this one needs.
-  if (keep > 0 && place.s3 == nullptr) {
-    if (const absl::Status freed = place.KeepNewest(1, options.dry_run, ".part"); !freed.ok())
+  if (options.keep > 0 && place.s3 == nullptr) {
+    if (const absl::Status freed = DeleteAbandonedParts(place, options.run.dry_run); !freed.ok())
       Warn(std::string(freed.message()));
   }
   for (size_t i = 0;; ++i) {
     bool may_retry = false;
-    absl::Status saved = SaveFrom(*clients[i], place, keep, options, may_retry);
+    absl::Status saved = SaveFrom(*clients[i], place, options, may_retry);
     if (!may_retry || i + 1 == clients.size() || !place.CheckNotInterrupted().ok()) return saved;
     Warn(absl::StrCat(AddressOf(*clients[i]), ": ", saved.message()));
   }

@@ -17,8 +17,8 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
-#include "server/cli/backup/backup_place.h"
 #include "server/cli/backup/new_member.h"
+#include "server/cli/backup/save.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
@@ -32,6 +32,7 @@ namespace pintle::server::cli {
 namespace {
 
 constexpr char kDefaultEndpoint[] = "127.0.0.1:2379";
+constexpr char kAboutBackupKeys[] = "The keys of an encrypted backup (default: the member's)";
 
 struct RestoreArguments {
   PastOptions past;
@@ -82,6 +83,32 @@ absl::StatusOr<std::optional<Installation>> InstallationForSave(
   if (absl::IsFailedPrecondition(local.status())) return local.status();  // there are several
   if (!local.ok()) return std::nullopt;
   return *std::move(local);
+}
+
+absl::StatusOr<SaveOptions> SaveOptionsFor(const PastOptions& past, const BackupPlace& place,
+                                           size_t keep, std::optional<Installation> member) {
+  SaveOptions options{keep, past.context.run};
+  std::string key_file = past.source.key_file;
+  if (place.s3 != nullptr) {
+    if (key_file.empty()) key_file = VariableOrEmpty("PINTLE_ARCHIVE_KEY_FILE");
+    if (key_file.empty() && past.context.member.names_one())
+      key_file = member->config.archive.key_file;
+    if (!member) {
+      if (auto found = FindInstallation(past.context.member); found.ok())
+        member = *std::move(found);
+    }
+    options.member = std::move(member);
+  }
+  PINTLE_ASSIGN_OR_RETURN(options.keys, archive::Keys::Read(key_file));
+  return options;
+}
+
+absl::Status PrepareOutputForBackup(Context& context, const BackupPlace& place) {
+  if (!place.is_output()) return absl::OkStatus();
+  if (context.wants_json || isatty(STDOUT_FILENO) != 0)
+    return context.UsageError("a backup cannot go to a terminal, or share the output with --json");
+  ReserveOutput();
+  return absl::OkStatus();
 }
 
 // The member's own checks of these flags.
@@ -261,9 +288,11 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
       "A file, an s3:// URL, or - for the standard output. If it ends in /, the name has the time")
       ->required()
       ->check(NotEmpty());
-  AddOption(app, "--keep N", keep, "Then delete all but the newest N backups with such names")
+  AddOption(app, "--keep N", keep,
+            "Then delete all but this cluster's newest N backups with such names")
       ->check(CLI::Range(1, 999'999));
   AddCredentialsOption(app, past);
+  AddKeyFileOption(app, past, "Encrypt with this file's first key (default for S3: the member's)");
   app.get_option("--endpoint")
       ->check(NotEmpty())
       ->description("Client URLs to try in order, instead of the member's");
@@ -271,9 +300,7 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
   if (keep > 0 && !place.is_stamped)
     return context.UsageError("--keep needs a directory or a prefix that ends in /");
-  if (place.is_output() && (context.wants_json || isatty(STDOUT_FILENO) != 0))
-    return context.UsageError("a backup cannot go to a terminal, or share the output with --json");
-  if (place.is_output()) ReserveOutput();
+  PINTLE_RETURN_IF_ERROR(PrepareOutputForBackup(context, place));
   const ClientFlags& flags = context.client;
   const bool has_flag = !context.endpoint.empty();
   std::string listed = context.endpoint;
@@ -303,7 +330,9 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
     if (!endpoints.empty() && !ListsClusterOf(*installation, connector, endpoints))
       return NotOneEndpoint(context, endpoints);
   }
-  return SaveBackup(std::move(clients), place, keep, context.run);
+  PINTLE_ASSIGN_OR_RETURN(const SaveOptions options,
+                          SaveOptionsFor(past, place, keep, installation));
+  return SaveBackup(std::move(clients), place, options);
 }
 
 absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
@@ -311,6 +340,7 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   AddOption(app, "FILE", file, "Snapshot file, or its s3:// URL")->required();
   PastOptions past{context};
   AddCredentialsOption(app, past);
+  AddKeyFileOption(app, past, kAboutBackupKeys);
   std::string write_out = "simple";
   AddOption(app, "-w,--write-out simple|json|table|fields", write_out, "Output format")
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
@@ -319,10 +349,8 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   const auto files = storage::MakePosixFileSystem();
   const backup::Progress progress = TerminalProgress();
   std::unique_ptr<Scratch> scratch;
-  if (file.starts_with("s3://") || !past.source.credentials_file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
-    PINTLE_ASSIGN_OR_RETURN(file, place.Fetch(scratch));
-  }
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(file, past));
+  PINTLE_ASSIGN_OR_RETURN(file, place.Fetch(scratch));
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,
       backup::EtcdSnapshot::Open(*files, file, backup::HashCheck::kIfPresent, progress));
@@ -336,6 +364,33 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
   return ReportOrigin(*snapshot);
+}
+
+absl::Status SnapshotDecryptCommand(CLI::App& app, Context& context) {
+  std::string source;
+  std::string file;
+  AddOption(app, "SOURCE", source, "Snapshot file, or its s3:// URL")
+      ->required()
+      ->check(NotEmpty());
+  AddOption(app, "FILE", file, "The file to write, or - for the standard output")
+      ->required()
+      ->check(NotEmpty());
+  PastOptions past{context};
+  AddCredentialsOption(app, past);
+  AddKeyFileOption(app, past, kAboutBackupKeys);
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  if (file.find("://") != std::string::npos || file.ends_with('/'))
+    return context.UsageError("FILE must be a local file");
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace to, BackupPlace::At({.from = file}));
+  PINTLE_RETURN_IF_ERROR(PrepareOutputForBackup(context, to));
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace from, BackupPlace::Of(source, past));
+  if (from.is_stamped) return context.UsageError("SOURCE must name one backup");
+  PINTLE_ASSIGN_OR_RETURN(const archive::ByteSource plain, from.Open(from.name));
+  PINTLE_RETURN_IF_ERROR(
+      to.Write({}, [&](archive::WriteBytes write) { return CopyBytes(plain, write); }));
+  Report().update({{"changed", true}, {"file", file}});
+  Say(absl::StrCat("Saved ", from.directory, from.name, " in plaintext at ", file));
+  return absl::OkStatus();
 }
 
 absl::Status SnapshotRestoreCommand(CLI::App& app, Context& context) {

@@ -11,7 +11,8 @@ CommandFunction StatusCommand, TopCommand, MemberJoinCommand, MemberRemoveComman
 CommandFunction ClusterCommand, TokenGenerateCommand, TokenCreateCommand, TokenListCommand,
     TokenRevokeCommand;
 CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;
-CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreCommand;
+CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotDecryptCommand,
+    SnapshotRestoreCommand;
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;
 CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
 CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;

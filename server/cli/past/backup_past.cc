@@ -17,6 +17,7 @@
 #include "server/backup/store_filler.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/past/backup_place.h"
 #include "server/cli/past/scratch.h"
 
 namespace pintle::server::cli {
@@ -30,8 +31,13 @@ class BackupPast final : public Past {
     return Load(download_->PathOf("store"));
   }
 
+  absl::Status Fetch(const BackupPlace& place) {
+    path_ = place.text;
+    PINTLE_ASSIGN_OR_RETURN(const std::string path, place.Fetch(download_));
+    return Load(path);
+  }
+
   absl::Status Load(const std::string& path) {
-    path_ = path;
     PINTLE_ASSIGN_OR_RETURN(snapshot_,
                             backup::EtcdSnapshot::Open(*files_, path, backup::HashCheck::kIfPresent,
                                                        TerminalProgress()));
@@ -58,7 +64,7 @@ class BackupPast final : public Past {
     return absl::OkStatus();
   }
 
-  std::string name() const override { return download_ == nullptr ? "backup" : "store's history"; }
+  std::string name() const override { return path_.empty() ? "store's history" : "backup"; }
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
     const int64_t revision = when.revision.value_or(revision_);
@@ -129,7 +135,7 @@ class BackupPast final : public Past {
  private:
   std::unique_ptr<Scratch> download_;
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
-  std::string path_;
+  std::string path_;  // of a backup, or its URL
   std::unique_ptr<backup::EtcdSnapshot> snapshot_;
   archive::Replayed state_;
   int64_t revision_ = 1;
@@ -142,9 +148,11 @@ class BackupPast final : public Past {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path) {
+absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const PastSource& source) {
+  PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::At(source));
+  if (place.is_stamped) return absl::NotFoundError(source.from + " names no backup");
   auto past = std::make_unique<BackupPast>();
-  PINTLE_RETURN_IF_ERROR(past->Load(path));
+  PINTLE_RETURN_IF_ERROR(past->Fetch(place));
   return past;
 }
 

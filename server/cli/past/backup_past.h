@@ -10,7 +10,7 @@
 
 namespace pintle::server::cli {
 
-absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path);
+absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const PastSource& source);
 // A snapshot of the running store, in scratch space.
 absl::StatusOr<std::unique_ptr<Past>> OpenStorePast(Client& store);
 

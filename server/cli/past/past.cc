@@ -98,7 +98,14 @@ absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now)
 
 absl::StatusOr<std::unique_ptr<Past>> Past::Open(const PastSource& source) {
   if (source.store != nullptr) return OpenStorePast(*source.store);
-  if (!IsArchive(source.from)) return OpenBackupPast(source.from);
+  if (!IsArchive(source.from)) return OpenBackupPast(source);
+  absl::StatusOr<std::unique_ptr<Past>> archived = OpenArchive(source);
+  if (!absl::IsNotFound(archived.status()) || !source.from.starts_with("s3://")) return archived;
+  absl::StatusOr<std::unique_ptr<Past>> saved = OpenBackupPast(source);
+  return absl::IsNotFound(saved.status()) ? std::move(archived) : std::move(saved);
+}
+
+absl::StatusOr<std::unique_ptr<Past>> Past::OpenArchive(const PastSource& source) {
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::ArchiveFiles> files, OpenArchiveFiles(source));
   absl::StatusOr<archive::Catalog> catalog = archive::Catalog::Open(*files, source.series);
   if (absl::IsNotFound(catalog.status()))

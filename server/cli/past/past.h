@@ -23,6 +23,7 @@ struct PastSource {
   std::shared_ptr<Client> store{};  // instead: the history that a running member has not compacted
   std::string series{};
   std::string key_file{};
+  std::string backup_key_file{};  // without key_file: for a backup that turns out to be encrypted
   std::string credentials_file{};
   bool allows_unencrypted = false;
   std::vector<std::string> environment{};
@@ -49,6 +50,8 @@ struct DroppedWrites {
 class Past {
  public:
   static absl::StatusOr<std::unique_ptr<Past>> Open(const PastSource& source);
+  // NOT_FOUND: there is no archive, though the URL may be a backup's.
+  static absl::StatusOr<std::unique_ptr<Past>> OpenArchive(const PastSource& source);
   virtual ~Past() = default;
 
   // "archive", "backup" or "store's history"

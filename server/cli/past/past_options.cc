@@ -39,11 +39,15 @@ void AddCredentialsOption(CLI::App& app, PastOptions& past) {
             "AWS credentials file (default: the AWS_* variables)");
 }
 
+void AddKeyFileOption(CLI::App& app, PastOptions& past, const std::string& help) {
+  AddOption(app, "--archive-key-file FILE", past.source.key_file, help);
+}
+
 void AddArchiveOptions(CLI::App& app, PastOptions& past) {
   PastSource& source = past.source;
   AddOption(app, "--series NAME", source.series,
             "Which cluster's files, if the archive has several");
-  AddOption(app, "--archive-key-file FILE", source.key_file, "The keys of an encrypted archive");
+  AddKeyFileOption(app, past, "The keys of an encrypted archive or backup");
   AddCredentialsOption(app, past);
   app.add_flag("--allow-unencrypted", source.allows_unencrypted,
                "Despite a key, also read the files from before it was set");
@@ -113,6 +117,7 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past, bo
   QuietenLog();  // what a member would say about its files
   source.environment = base::ProcessEnvironment();
   source.accepts_loss = past.context.run.accepts_loss;
+  source.backup_key_file = VariableOrEmpty("PINTLE_ARCHIVE_KEY_FILE");
   const bool is_named = past.context.member.names_one();
   if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
   absl::StatusOr<Installation> member = FindInstallation(past.context.member);
@@ -121,6 +126,7 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past, bo
     return base::WithAdvice(member.status(),
                             base::AdviceOf(member.status()) + " Or name an archive or a backup.");
   const Config& config = member->config;
+  if (source.backup_key_file.empty()) source.backup_key_file = config.archive.key_file;
   if (past.encryption_file.empty()) past.encryption_file = config.api.encryption_provider_config;
   if (source.from.empty() && !config.archive.is_enabled()) {
     if (!may_be_store)

@@ -34,6 +34,7 @@ struct PastOptions {
 };
 
 void AddCredentialsOption(CLI::App& app, PastOptions& past);
+void AddKeyFileOption(CLI::App& app, PastOptions& past, const std::string& help);
 // --series and the flags for keys and credentials.
 void AddArchiveOptions(CLI::App& app, PastOptions& past);
 // With the above: --from.

@@ -149,7 +149,11 @@ absl::Status SearchPast(const PastSource& source, const DamagedMember& member,
                         MissingRecords& missing, SourceEnds& ends) {
   if (!IsArchive(source.from)) return SearchSeries(source, member, missing, ends);
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(source));
-  PINTLE_ASSIGN_OR_RETURN(std::vector<archive::Series> all, archive::ListArchive(*files));
+  absl::StatusOr<std::vector<archive::Series>> listed = archive::ListArchive(*files);
+  // The URL may be a backup's.
+  if (absl::IsNotFound(listed.status()) && source.from.starts_with("s3://"))
+    return SearchSeries(source, member, missing, ends);
+  PINTLE_ASSIGN_OR_RETURN(std::vector<archive::Series> all, std::move(listed));
   std::ranges::reverse(all);
   for (const archive::Series& series : all) {
     if (!series.name.starts_with(source.series)) continue;

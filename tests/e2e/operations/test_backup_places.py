@@ -1,9 +1,13 @@
 """`pintle snapshot save` to a directory, to the standard output and to S3, and how it gets credentials for S3."""
 
+import base64
 import json
 import os
+import shutil
+import signal
 import subprocess
 import threading
+import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -13,9 +17,10 @@ from tests.e2e.undo.faulty_s3 import CUT, FaultyS3, Handler
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
-from tests.lib.processes import BINARY, main, pintle, temporary_directory
+from tests.lib.processes import BINARY, ROOT, main, pintle, run, temporary_directory
 
 OLD = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
+LONGER_THAN_A_STALL = 28  # other requests end after 20 seconds below 1 KiB/s, averaged over 5 seconds
 CLOSED = "http://127.0.0.1:1"
 
 
@@ -42,6 +47,18 @@ class PlacesTest(unittest.TestCase):
     def assert_is_backup(self, content):
         Path(self.folder, "copy.db").write_bytes(content)
         self.assertIn("SHA-256 intact", pintle("inspect", "snapshot", f"{self.folder}/copy.db").stdout)
+
+    def own_backup(self):
+        return self.save("-", text=False).stdout
+
+    def saved_name(self, place, *flags, **options):
+        report = json.loads(self.save(place, "--json", *flags, **options).stdout)
+        return report["file"].split("?")[0].split("/")[-1]
+
+    def write_keys(self, name, letters):
+        path = Path(self.folder, name)
+        path.write_text("".join(base64.b64encode(32 * letter.encode()).decode() + "\n" for letter in letters))
+        return f"--archive-key-file={path}"
 
     def status(self):
         return json.loads(pintle("status", "--json", "--data-dir", self.member.data_dir, check=False).stdout)
@@ -74,7 +91,7 @@ class PlacesTest(unittest.TestCase):
         directory.mkdir()
         others = ["mine.db", "pintle-1.db", "pintle-29990101T000000Z.db.copy"]
         for name in [*OLD, *others, OLD[0] + ".part"]:
-            (directory / name).touch()
+            (directory / name).write_bytes(self.own_backup())
         planned = json.loads(self.save("backups/", "--keep=2", "--dry-run", "--json").stdout)
         self.assertEqual(planned["wouldDelete"], [f"backups/{name}" for name in (OLD[0] + ".part", OLD[1], OLD[0])])
         self.assertFalse(planned["changed"])
@@ -92,9 +109,161 @@ class PlacesTest(unittest.TestCase):
         self.member.start()
         newer = [f"pintle-299{year}0101T000000Z.db" for year in range(8)]
         for keep, left in (("010", OLD[-1:]), ("1", [])):
-            self.s3.files = dict.fromkeys([*OLD, *newer], b"")
+            self.s3.files = dict.fromkeys([*OLD, *newer], self.own_backup())
             report = json.loads(self.save(self.s3.url, f"--keep={keep}", "--json").stdout)
             self.assertEqual(set(self.s3.files), {*left, *newer, report["file"].split("?")[0].split("/")[-1]})
+
+    def test_only_backups_of_the_current_history_are_deleted(self):
+        def begin_history():
+            """Its first backup is superseded by its second, and that one is its last."""
+            for place, kept in last.items():
+                self.saved_name(place, "--keep=1")
+                self.member.gateway.put("k", "v")
+                kept.add(self.saved_name(place, "--keep=1"))
+            self.assertEqual(set(os.listdir(directory)), last["backups/"])
+            self.assertEqual(set(self.s3.files), last[self.s3.url])
+            self.member.stop()
+
+        directory, image = Path(self.folder, "backups"), f"{self.folder}/image"
+        directory.mkdir()
+        (directory / OLD[0]).write_bytes(b"unreadable")
+        self.s3.files[OLD[0]] = b"unreadable"
+        last = {"backups/": {OLD[0]}, self.s3.url: {OLD[0]}}
+        self.member.start().stop()
+        shutil.copytree(self.member.data_dir, image)
+        self.member.start()
+        begin_history()
+        shutil.rmtree(self.member.data_dir)  # the disk is rolled back
+        os.rename(image, self.member.data_dir)
+        self.member.start()
+        begin_history()
+        self.member.start("--force-new-cluster")
+        begin_history()
+        shutil.rmtree(self.member.data_dir)
+        pintle("snapshot", "restore", directory / max(last["backups/"]), "--", *self.member.command()[1:])
+        self.member.start()
+        begin_history()
+        shutil.rmtree(self.member.data_dir)  # the same flags found a cluster with the same ID
+        self.member.start()
+        begin_history()
+
+    def test_an_election_begins_no_history_and_few_pages_are_read(self):
+        self.member.start()
+        self.fill(3)
+        self.s3.files[OLD[0]] = self.own_backup()
+        self.member.stop()
+        self.member.start()
+        name = self.saved_name(self.s3.url, "--keep=1")
+        self.assertEqual(list(self.s3.files), [name])
+        self.assertLessEqual(sum("range" in headers for _, headers in self.s3.requests), 8)
+
+    def test_the_part_of_a_running_save_stays(self):
+        self.member.start()
+        other = Member(self.folder, "other")
+        self.addCleanup(other.stop)
+        other.start()
+        command = [BINARY, "snapshot", "save", f"{self.folder}/", f"--endpoints={self.member.client_url}"]
+        self.fill(40)
+        with subprocess.Popen(command, env=self.env) as saver:
+            while saver.poll() is None and not any(path.stat().st_size for path in Path(self.folder).glob("*.part")):
+                pass
+            saver.send_signal(signal.SIGSTOP)
+            self.save("./", "--keep=1", endpoints=other.client_url, check=False)
+            saver.send_signal(signal.SIGCONT)
+            self.assertEqual(saver.wait(DEADLINE), 0)
+        self.assertEqual(len(list(Path(self.folder).glob("pintle-*.db"))), 2)
+
+    def test_a_cluster_with_a_key_sends_no_plaintext_to_a_bucket(self):
+        key = self.write_keys("archive.key", "a")
+        self.member.start("--archive=none", key).gateway.put("k", "open-sesame")
+        named = ["snapshot", "save", self.url("named.db"), f"--data-dir={self.member.data_dir}"]
+        pintle(*named, env=self.env)
+        elsewhere = ["snapshot", "save", self.url("x.db"), f"--endpoints={self.member.client_url}"]
+        refused = pintle(*elsewhere, "--", f"--data-dir={self.folder}/absent", env=self.env, check=False)
+        self.assertIn("Pass the cluster's key as --archive-key-file", refused.stderr)
+        self.assertEqual(list(self.s3.files), ["named.db"])
+        self.env["PINTLE_ARCHIVE_KEY_FILE"] = f"{self.folder}/archive.key"
+        self.save(self.url("daily/"), "--keep=1")
+        self.assertIn(b"open-sesame", self.own_backup())
+        newest = self.saved_name(self.url("daily/"), "--keep=1", self.write_keys("rotated.key", "ba"))
+        self.assertEqual(set(self.s3.files), {"named.db", f"daily/{newest}"})
+        self.assertEqual([name for name, content in self.s3.files.items() if b"open-sesame" in content], [])
+
+    def test_every_reader_takes_an_encrypted_backup(self):
+        def read(*words, **options):
+            return pintle(*words, env=self.env, cwd=self.folder, **options)
+
+        key = self.write_keys("archive.key", "a")
+        self.member.start().gateway.put("k", "open-sesame")
+        self.fill(1)
+        for place in ("x.db", self.url("x.db")):
+            self.save(place, key)
+        self.member.stop()
+        flags = self.member.command("--archive=none", key)[1:]
+        for source, self.s3.has_ranges in (("x.db", True), (self.url("x.db"), True), (self.url("x.db"), False)):
+            self.assertIn("a key that is not given", read("snapshot", "status", source, self.write_keys("other.key", "b"),
+                                                          check=False).stderr)
+            self.assertEqual(json.loads(read("snapshot", "status", source, key, "--json").stdout)["revision"], 3)
+            self.assertIn("open-sesame", read("history", "--etcd-key=k", f"--from={source}", "--", *flags).stdout)
+            self.assertEqual(read("salvage", "salvaged.db", f"--from={source}", "--", *flags).stderr, "")
+            Path(self.folder, "salvaged.db").unlink()
+            self.assert_is_backup(read("snapshot", "decrypt", source, "-", key, text=False).stdout)
+            shutil.rmtree(self.member.data_dir)
+            read("snapshot", "restore", source, "--", *flags)
+            self.assertIn("open-sesame", self.member.start().etcdctl("get", "k").stdout)
+            self.member.stop()
+        self.assertIn("pintle snapshot decrypt", read("inspect", "snapshot", "x.db", check=False).stderr)
+        self.s3.files["x.db"] = self.s3.files["x.db"][:-1]
+        self.assertIn("truncated", read("snapshot", "decrypt", self.url("x.db"), "plain.db", key, check=False).stderr)
+        self.assertEqual([name for name in os.listdir(self.folder) if name.startswith(("plain", "pintle-past"))], [])
+
+    def test_the_timer_saves_to_a_bucket(self):
+        self.member.start()
+        for directory in ("bin", "libexec/pintle"):
+            Path(self.folder, directory).mkdir(parents=True)
+        Path(self.folder, "bin/pintle").symlink_to(BINARY)
+        script = shutil.copy(f"{ROOT}/deploy/install/backup", f"{self.folder}/libexec/pintle")
+        env = {**self.env, "PINTLE_BACKUP_KEEP": "1", "ETCDCTL_ENDPOINTS": self.member.client_url}
+        for prefix in ("daily", "daily/"):
+            run(script, env={**env, "PINTLE_BACKUP_DIR": self.url(prefix)}, cwd=self.folder)
+        (name,) = self.s3.files
+        self.assertRegex(name, r"^daily/pintle-.*\.db$")
+        for wrong in ("gs://b/daily", "s3:/b/daily"):
+            self.assertNotEqual(run(script, env={**env, "PINTLE_BACKUP_DIR": wrong}, cwd=self.folder, check=False).returncode, 0)
+
+    def test_a_backup_waits_while_s3_joins_its_parts(self):
+        def join_slowly(handler):
+            if "uploadId" in handler.path:
+                handler.respond = lambda _, body: trickle(handler, body)
+            handler.serve()
+
+        def trickle(handler, body):
+            Handler.respond(handler, 200)
+            for _ in range(LONGER_THAN_A_STALL):
+                handler.wfile.write(b" ")
+                time.sleep(1)
+            handler.wfile.write(body)
+
+        self.member.start()
+        self.fill(34)
+        with mock.patch.object(Handler, "do_POST", join_slowly):
+            self.save(self.url("x.db"))
+        self.assert_is_backup(self.s3.files["x.db"])
+
+    def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
+        other = Member(self.folder, "other")
+        self.addCleanup(other.stop)
+        other.start(f"--archive={self.folder}/own")
+        self.member.start(f"--archive={self.folder}/archive")
+        self.wait_archived()
+        self.member.stop()
+        config = Path(self.folder, "other.yaml")
+        config.write_text("".join(f"{flag[2:].replace('=', ': ', 1)}\n" for flag in other.process.arguments[1:]))
+        env = {**self.env, "ETCD_CONFIG_FILE": str(config)}  # as if it were the package's member
+        verify = ("archive", "verify", f"--from={self.folder}/archive")
+        self.assertIn("equal those of the archive's files", pintle(*verify, env=env).stdout)
+        stopped = pintle(*verify, "--", *self.member.command(f"--listen-client-urls={other.client_url}")[1:], check=False)
+        self.assertIn("is not running", stopped.stderr)
 
     def test_a_learner_deletes_nothing_and_sends_no_receipt(self):
         learner = Member(self.folder, "learner")
@@ -141,11 +310,12 @@ class PlacesTest(unittest.TestCase):
 
     def test_a_prefix_in_s3_keeps_the_newest(self):
         self.member.start()
-        self.s3.files.update({f"daily/{name}": b"" for name in [*OLD, "deeper/" + OLD[0]]})
-        self.s3.faults["PUT"] = [(403, "AccessDenied")] * 2
+        self.s3.faults["PUT"] = [(403, "AccessDenied")] * 4
+        self.assertEqual(self.save(self.url("daily/"), check=False).returncode, 1)
+        self.assertIsNone(self.status()["lastBackupAgeSeconds"])
+        self.s3.files.update(dict.fromkeys([f"daily/{name}" for name in [*OLD, "deeper/" + OLD[0]]], self.own_backup()))
         self.assertIn("AccessDenied", self.save(self.url("daily/"), "--keep=2", check=False).stderr)
         self.assertEqual(len(self.s3.files), 4)
-        self.assertIsNone(self.status()["lastBackupAgeSeconds"])
         self.save(self.url("daily/"), "--keep=2")
         *kept, new = sorted(self.s3.files)
         self.assertEqual(kept, ["daily/deeper/" + OLD[0], "daily/" + OLD[-1]])
@@ -185,7 +355,7 @@ class PlacesTest(unittest.TestCase):
             handler.serve()
 
         self.member.start()
-        self.s3.files[OLD[0]] = b""
+        self.s3.files[OLD[0]] = self.own_backup()
         arrived, signalled = threading.Event(), threading.Event()
         command = [BINARY, "snapshot", "save", self.s3.url, "--keep=1", f"--endpoints={self.member.client_url}"]
         with mock.patch.object(Handler, "do_PUT", hold), subprocess.Popen(command, env=self.env) as saver:
@@ -235,10 +405,10 @@ class PlacesTest(unittest.TestCase):
         sts = self.use_web_identity()
         Path(self.folder, ".aws").mkdir()
         Path(self.folder, ".aws/credentials").write_text("[default]\naws_access_key_id=wrong\naws_secret_access_key=x\n")
-        sts.failures = 1
+        sts.failures = sts.rejections = 1
         self.env["AWS_ROLE_SESSION_NAME"] = "nightly"
         self.save(self.url("x.db"))
-        self.assertEqual(sts.forms, 2 * [{"Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15",
+        self.assertEqual(sts.forms, 3 * [{"Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15",
                                           "RoleArn": "arn:aws:iam::1:role/a+b", "RoleSessionName": "nightly",
                                           "WebIdentityToken": sts.token}])
         sts.token = "another"

@@ -31,8 +31,8 @@ ARGUMENTS = {
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
     "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "",
     "upgrade check": "", "upgrade hold": "--cancel", "upgrade finish": ""}
-WITHOUT_MEMBER = {"member run", "token generate", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest",
-                  "chart keyring", "chart restore", "chart stop"}
+WITHOUT_MEMBER = {"member run", "token generate", "certs", "snapshot status", "snapshot decrypt", "inspect snapshot",
+                  "controllers", "envtest", "chart keyring", "chart restore", "chart stop"}
 NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback"}
 CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "upgrade hold", "upgrade finish",

@@ -50,6 +50,7 @@ ROWS = {
     "rollback_of_migrated": Row("rollback {config}", "etcd data", "by_program"),
     "salvage": Row("salvage disk/out.db {config}", "data", "by_file"),
     "save": Row("snapshot save disk/out.db --endpoint={other}", "cluster file", "by_file"),
+    "decrypt": Row("snapshot decrypt backup.db disk/out.db", "backup file", "by_file"),
     "export": Row("archive export disk/out.db --from=archive", "archive file", "by_file"),
     "keyrings": Row("certs --out=disk/out a=127.0.0.1 b=127.0.0.2 c=127.0.0.3", "", "by_certificates"),
     "certificate": Row("certs --out=disk/out --keyring=a.keyring --user=jane", "keyring", "by_certificates"),

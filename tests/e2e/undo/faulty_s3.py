@@ -25,6 +25,7 @@ class FaultyS3(http.server.ThreadingHTTPServer):
         # For the next requests: a status and a code, or None.
         self.faults: dict[str, list[tuple[int, str] | None]] = {"GET": [], "PUT": [], "POST": [], "DELETE": []}
         self.cold: tuple[str, ...] = ()  # the files with these prefixes cannot be read
+        self.has_ranges = True  # otherwise it ignores the header Range
         self.token: str | None = None
         self.region = "us-east-1"
         self.clock_offset = 0
@@ -111,6 +112,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif self.command == "PUT":
             self.server.files[key] = body
             self.respond(200)
+        elif self.server.has_ranges and (wanted := re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers["range"] or "")):
+            first, whole = int(wanted[1]), self.server.files[key]
+            part = whole[first:int(wanted[2]) + 1]
+            self.respond(206, part, {"Content-Range": f"bytes {first}-{first + len(part) - 1}/{len(whole)}"})
         else:
             prefix = dict(urllib.parse.parse_qsl(url.query)).get("prefix", "")
             self.respond(200, self.server.files[key] if key else self.listing(prefix))

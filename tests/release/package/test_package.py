@@ -103,7 +103,7 @@ class PackageTest(unittest.TestCase):
             return sorted(os.listdir(self.machine.root + "/var/backups/pintle"))
         old = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
         self.machine.run("systemctl start pintle-backup; cd /var/backups/pintle; pintle snapshot status pintle-*.db\n"
-                         f"rm pintle-*.db; touch mine.db {' '.join(old)}")
+                         f"mv pintle-*.db mine.db; for name in {' '.join(old)}; do cp -p mine.db $name; done")
         for wrong in ("PINTLE_BACKUP_KEEP=0", "PINTLE_BACKUP_KEEP=2\nETCDCTL_ENDPOINTS=http://127.0.0.1:1"):
             self.machine.write("/etc/pintle/backup.env", wrong + "\n")
             self.machine.run("! systemctl start pintle-backup")
