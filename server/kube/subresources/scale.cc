@@ -1,5 +1,6 @@
 // The scale subresource: an autoscaling/v1 Scale as a window on spec.replicas.
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -30,6 +31,25 @@ std::string SelectorText(const Json& selector) {
 // Kinds with a scale of their own say where its parts are.
 int64_t CountOf(const Json& number) {
   return number.is_number_integer() ? number.get<int64_t>() : 0;
+}
+
+// Only a custom resource can lack them. Its Scale would show 0, which a client then writes back.
+bool LacksReplicas(const Resource& resource, const Json& object) {
+  return resource.scale.wanted != nullptr && resource.scale.wanted(object).is_null();
+}
+
+// As in kube-apiserver, a patch is applied to this number if there are no replicas, since a Scale
+// does not tell 0 from none.
+constexpr int64_t kNoReplicas = INT32_MIN;
+
+// `problem` ends the sentence.
+std::string AboutReplicasField(const Resource& resource, std::string_view problem) {
+  Json object = Json::object();
+  resource.scale.set(object, 1);
+  std::string path;
+  for (const Json* part = &object; part->is_object() && !part->empty(); part = &*part->begin())
+    StrAppend(&path, ".", part->begin().key());
+  return StrCat("the spec replicas field ", Quoted(path), " ", problem);
 }
 
 Json ScaleOf(const Resource& resource, const Json& object) {
@@ -165,15 +185,23 @@ class ScaleOperation final : public WriteOperation {
     attempt.old = &old_scale_;
     attempt.plan.object = stored;
     Json managers = ManagersOfScale(attempt.context, stored);
+    const bool lacks_replicas = LacksReplicas(*info.resource, stored);
+    bool has_replicas = true;
     if (change_.kind == UpdateKind::kApply) {
+      has_replicas = !At(change_.applied.document, {"spec", "replicas"}).is_null();
       Json managed = old_scale_;
       PutOwners(managed, std::move(managers));
       KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, managed));
       managers = TakeOwners(attempt.object);
     } else {
-      KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old_scale_, attempt.warnings));
+      Json marked = old_scale_;
+      if (lacks_replicas) marked["spec"]["replicas"] = kNoReplicas;
+      KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, marked, attempt.warnings));
+      has_replicas = IntAt(attempt.object, {"spec", "replicas"}) != kNoReplicas;
       ownership::RecordUpdate(managers, old_scale_, attempt.object, OwnedWrite(attempt).write());
     }
+    if (lacks_replicas && !has_replicas)
+      return BadRequest(AboutReplicasField(*info.resource, "cannot be empty"));
     ReturnManagers(attempt.context, managers, attempt.plan.object);
     return Done{};
   }
@@ -205,6 +233,9 @@ class ScaleOperation final : public WriteOperation {
 void HandleScaleGet(CallPtr call) {
   WithObject(call, [call](const Result<Json>& object) {
     if (!object.ok()) return call->reply.SendError(object.error());
+    if (LacksReplicas(call->resource(), *object))
+      return call->reply.SendError(
+          InternalError(AboutReplicasField(call->resource(), "does not exist")));
     SendScale(*call, *object);
   });
 }

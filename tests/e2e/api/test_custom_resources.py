@@ -93,17 +93,42 @@ class CustomResources(ClusterTest):
         self.api.create(BACKUPS, backup("b", copies=10, target="s3://x"))
         self.api.delete(BACKUPS + "/b")
 
+    def define_pools(self, group, scale):
+        self.api.create(CRDS, {"metadata": {"name": f"pools.{group}"}, "spec": {
+            "group": group, "scope": "Cluster", "names": {"plural": "pools", "kind": "Pool"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "subresources": {"scale": scale},
+                          "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}})
+        pools = f"/apis/{group}/v1/pools"
+        self.api.wait_for(pools)
+        return pools
+
+    def test_a_patch_of_scale_that_names_no_replicas_stores_none(self):
+        pools = self.define_pools("none.example.com", {"specReplicasPath": ".spec.a.size", "statusReplicasPath": ".status.size"})
+        merge, by_json, apply = "merge-patch+json", "json-patch+json", "apply-patch+yaml"
+        scale = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "p"}}
+        for method, media, body, stored in (
+                ("PATCH", merge, {"metadata": {"annotations": {"a": "b"}}}, None), ("PATCH", merge, {"spec": {}}, None),
+                ("PATCH", by_json, [], None), ("PATCH", apply, scale, None), ("PATCH", merge, {"spec": {"replicas": 0}}, 0),
+                ("PATCH", by_json, [{"op": "replace", "path": "/spec/replicas", "value": 2}], 2),
+                ("PATCH", apply, {**scale, "spec": {"replicas": 0}}, 0), ("PUT", "json", scale, 0)):
+            with self.subTest(media=media, body=body):
+                self.api.create(pools, {"apiVersion": "none.example.com/v1", "kind": "Pool", "metadata": {"name": "p"}})
+                read = self.api.request("GET", pools + "/p/scale")
+                written = self.api.request(method, pools + "/p/scale?fieldManager=m", body, {"Content-Type": "application/" + media})
+                spec = self.api.get(pools + "/p").get("spec")
+                self.api.delete(pools + "/p")
+                self.assertEqual((written[0], spec), (400, None) if stored is None else (200, {"a": {"size": stored}}))
+                if stored is None:
+                    self.assertEqual(written[1]["message"], 'the spec replicas field ".spec.a.size" cannot be empty')
+                self.assertEqual((read[0], read[1]["message"]),
+                                 (500, 'Internal error occurred: the spec replicas field ".spec.a.size" does not exist'))
+
     def test_only_a_dot_has_a_meaning_in_the_paths_of_scale(self):
         for number, name in enumerate(("$n", "a b", "n[0]", "n[")):
             group = f"scale{number}.example.com"
             paths = {"specReplicasPath": f".spec.{name}", "statusReplicasPath": f".status.{name}",
                      "labelSelectorPath": f".status.pods.{name}"}
-            self.api.create(CRDS, {"metadata": {"name": f"pools.{group}"}, "spec": {
-                "group": group, "scope": "Cluster", "names": {"plural": "pools", "kind": "Pool"},
-                "versions": [{"name": "v1", "served": True, "storage": True, "subresources": {"scale": paths},
-                              "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}})
-            pools = f"/apis/{group}/v1/pools"
-            self.api.wait_for(pools)
+            pools = self.define_pools(group, paths)
             self.api.create(pools, {"apiVersion": f"{group}/v1", "kind": "Pool", "metadata": {"name": "p"}, "spec": {name: 2},
                                     "status": {name: 1, "pods": {name: "a=b"}}})
             scale = self.api.get(pools + "/p/scale")
