@@ -10,6 +10,7 @@
 #include "object/text.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/meta/random.h"
+#include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -20,8 +21,13 @@ constexpr absl::Duration kConversionTimeout = absl::Seconds(30);
 // rest. What fails in another request it sends itself, to get its own verdict.
 class PairConversion : public std::enable_shared_from_this<PairConversion> {
  public:
-  PairConversion(CallPtr call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next)
+  // kNone: not even the result of a call that is under way, which may precede a correction.
+  enum class Reuse { kAny, kNone };
+
+  PairConversion(CallPtr call, Pairs pairs, Reuse reuse,
+                 absl::AnyInvocable<void(Result<Pairs>)> next)
       : call_(std::move(call)),
+        reuse_(reuse),
         served_(call_->face.store, call_->resource()),
         pairs_(std::move(pairs)),
         duties_(pairs_.size()),
@@ -49,10 +55,17 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     return !resource().stored_api_version.empty() && !MembersOf(resource(), pair.value).empty();
   }
 
+  bool NeedsWebhook(const kv::KeyValueView& pair) const {
+    if (IsInOtherVersion(pair)) return true;
+    const Result<Json> object = DecodeStored(resource(), pair);
+    return object.ok() && StringAt(*object, {"apiVersion"}) != resource().group_version();
+  }
+
   void Begin(size_t i) {
     if (pairs_[i] == nullptr) return;
     const kv::KeyValueView pair = PairAt(i);
     if (pair.value.empty() || IsSealed(pair.value)) return;
+    if (reuse_ == Reuse::kNone && NeedsWebhook(pair)) return unsent_.push_back(i);
     std::optional<ServedPair> known = served_.Find(pair);
     if (!known && !IsInOtherVersion(pair)) {
       if (Result<ServedPair> made = served_.Of(pair, ServedObjects::Use::kSent); made.ok())
@@ -115,10 +128,21 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     for (const size_t i : sent_) {
       Json object = std::move((*conversion++)->object);
       resource().crd->PruneFor(resource().group_version(), object);
-      pairs_[i] = kv::ShareKeyValue(served_.AddConverted(PairAt(i), object));
+      const std::optional<ServedPair> cached = served_.Find(PairAt(i));
+      const ServedPair converted = served_.AddConverted(PairAt(i), object);
+      if (cached && cached->value != converted.value) DropCachedResults();
+      pairs_[i] = kv::ShareKeyValue(converted);
       if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
     }
     return Done{};
+  }
+
+  // An index keeps the labels and fields that the webhook has returned.
+  void DropCachedResults() const {
+    ++served_.cache().corrections(resource().group);
+    call_->face.indexes->DropOutdated([this](const Resource& indexed) {
+      return indexed.converter == nullptr || indexed.group != resource().group;
+    });
   }
 
   kv::KeyValueView PairAt(size_t i) const {
@@ -130,6 +154,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   void Finish(Result<Pairs> outcome) { std::exchange(next_, nullptr)(std::move(outcome)); }
 
   const CallPtr call_;
+  const Reuse reuse_;
   const ServedObjects served_;
   Pairs pairs_;
   std::vector<std::unique_ptr<PendingConversions::Duty>> duties_;  // by pair
@@ -173,7 +198,18 @@ void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
 
 void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next) {
   if (call->resource().converter == nullptr) return next(std::move(pairs));
-  std::make_shared<PairConversion>(call, std::move(pairs), std::move(next))->Start();
+  std::make_shared<PairConversion>(call, std::move(pairs), PairConversion::Reuse::kAny,
+                                   std::move(next))
+      ->Start();
+}
+
+void ConvertForGet(const CallPtr& call, kv::EncodedKeyValue pair,
+                   absl::AnyInvocable<void(Result<Pairs>)> next) {
+  if (call->resource().converter == nullptr || !call->info.query.Get("resourceVersion").empty())
+    return ConvertPairs(call, {std::move(pair)}, std::move(next));
+  std::make_shared<PairConversion>(call, Pairs{std::move(pair)}, PairConversion::Reuse::kNone,
+                                   std::move(next))
+      ->Start();
 }
 
 }  // namespace pintle::server::kube

@@ -18,5 +18,10 @@ void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
 // other resources, and pairs that are null or hold no object, stay as they are.
 using Pairs = std::vector<kv::EncodedKeyValue>;
 void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next);
+// The same for the object that a GET names. Unless the request has a resourceVersion, this asks the
+// webhook even if a result is cached, as kube-apiserver does. If the two differ, the webhook has
+// been corrected, and all of its cached results are dropped.
+void ConvertForGet(const CallPtr& call, kv::EncodedKeyValue pair,
+                   absl::AnyInvocable<void(Result<Pairs>)> next);
 
 }  // namespace pintle::server::kube

@@ -27,7 +27,7 @@ void WithPair(const CallPtr& call, StoreView view, Next next) {
 PageEntry FindCachedEntry(const ObjectItems& items, const RequestInfo& info,
                           const StoreView& view) {
   const FindCached find = items.Finder();
-  if (find == nullptr) return {};
+  if (find == nullptr || info.resource->converter != nullptr) return {};
   const auto found = view.Range(
       {.range = {StorageKey(*info.resource, {info.name_space, info.name}), ""}, .keys_only = true});
   kv::KeyValueView pair;
@@ -40,7 +40,8 @@ void AnswerGet(const CallPtr& call, const StoreView& confirmed);
 void SendEntry(const CallPtr& call, ObjectItems& items, const PageEntry& entry) {
   if (!call->reply.exchange->HasRoom(entry.bytes()))
     return AwaitRoom(call, entry.bytes(), [call] { AnswerGet(call, call->face.store.view()); });
-  const Result<ObjectItems::Item> item = items.Of(entry);
+  const Result<ObjectItems::Item> item =
+      call->resource().converter == nullptr ? items.Of(entry) : items.OfConverted(entry.pair);
   if (!item.ok()) return call->reply.SendError(item.error());
   if (call->form.transform == Transform::kPartialList)
     return call->reply.SendError(NotAList(call->resource()));
@@ -57,7 +58,7 @@ void AnswerGet(const CallPtr& call, const StoreView& confirmed) {
   WithPair(call, view, [call, items = std::move(items)](const Result<StoredPair>& pair) mutable {
     if (!pair.ok()) return call->reply.SendError(pair.error());
     if (call->resource().converter == nullptr) return SendEntry(call, items, {pair->encoded});
-    ConvertPairs(call, {pair->encoded},
+    ConvertForGet(call, pair->encoded,
                  [call, items = std::move(items)](const Result<Pairs>& served) mutable {
                    if (!served.ok()) return call->reply.SendError(served.error());
                    SendEntry(call, items, {served->front()});
@@ -85,7 +86,7 @@ void HandleGet(CallPtr call) {
 void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use) {
   auto decode = [call, use = std::move(use)](const Result<StoredPair>& pair) mutable {
     if (!pair.ok()) return use(pair.error());
-    ConvertPairs(call, {pair->encoded},
+    ConvertForGet(call, pair->encoded,
                  [call, use = std::move(use)](Result<Pairs> converted) mutable {
                    if (!converted.ok()) return use(std::move(converted).error());
                    kv::KeyValueView parsed;

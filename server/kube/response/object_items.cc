@@ -134,6 +134,15 @@ Result<ObjectItems::Item> ObjectItems::Of(const PageEntry& entry) {
   return item;
 }
 
+Result<ObjectItems::Item> ObjectItems::OfConverted(const kv::EncodedKeyValue& served) {
+  kv::KeyValueView pair;
+  kv::ParseKeyValue(*served, pair);
+  // ConvertPairs leaves a value that it cannot decode as it is.
+  if (!IsServed(pair)) return Of({served});
+  KUBE_ASSIGN_OR_RETURN(const base::SharedBytes made, Make(pair));
+  return Item{made, *made, pair.mod_revision};
+}
+
 Result<ObjectItems::Item> ObjectItems::OfWritten(const kv::KeyValueView& pair, int64_t previous) {
   return FindOrMake(pair, pair.mod_revision,
                     served_.SlotOf(form_number_, pair.key, pair.mod_revision),

@@ -40,6 +40,8 @@ class ObjectItems {
 
   // Its owner is never null.
   Result<Item> Of(const PageEntry& entry);
+  // Of a served pair that may be newer than the cached item. Its owner is never null.
+  Result<Item> OfConverted(const kv::EncodedKeyValue& served);
   // Of a version that has just replaced the one at `previous`; 0: the object is new.
   Result<Item> OfWritten(const kv::KeyValueView& pair, int64_t previous);
   // Of an object's last state, as the event at `revision` shows it.

@@ -71,8 +71,11 @@ base::SharedBytes EntryOf(const Resource& resource, const kv::KeyValueView& stor
 }
 
 // A CRD that is edited back to its first spec prunes objects that it served as they were before.
-uint64_t HashOfDefinition(const CustomDefinition* crd) {
-  return crd == nullptr ? 0 : absl::HashOf(crd->identity, crd->unedited_since);
+uint64_t HashOfDefinition(const Resource& resource, DerivedCache& cache) {
+  if (resource.crd == nullptr) return 0;
+  const uint32_t corrections =
+      resource.converter == nullptr ? 0 : cache.corrections(resource.group).load();
+  return absl::HashOf(resource.crd->identity, resource.crd->unedited_since, corrections);
 }
 
 }  // namespace
@@ -81,7 +84,7 @@ ServedObjects::ServedObjects(const Store& store, const Resource& resource)
     : resource_(resource),
       cache_(store.derived()),
       seed_(absl::HashOf(resource.group, resource.version, resource.plural, store.content_version(),
-                         HashOfDefinition(resource.crd.get()))) {}
+                         HashOfDefinition(resource, cache_))) {}
 
 DerivedCache::Slot ServedObjects::SlotOf(uint64_t form, std::string_view key,
                                          int64_t mod_revision) const {

@@ -36,8 +36,8 @@ class ServedObjects {
 
   const Resource& resource() const { return resource_; }
   DerivedCache& cache() const { return cache_; }
-  // Another Store::content_version, or a change to the CRD's spec, makes all earlier entries
-  // unreachable.
+  // Another Store::content_version, a change to the CRD's spec, or a correction of its conversion
+  // webhook makes all earlier entries unreachable.
   DerivedCache::Slot SlotOf(uint64_t form, std::string_view key, int64_t mod_revision) const;
 
   // `stored` is decrypted, and its mod_revision belongs to this very value. Fails as DecodeStored

@@ -129,6 +129,31 @@ class Conversion(ClusterTest):
             self.assertEqual([each["metadata"]["name"] for each in listed], names)
         self.assertEqual(len(converted), 40)
 
+    def test_nothing_that_was_cached_outlives_a_correction_that_a_get_has_seen(self) -> None:
+        def labelling(value: str) -> object:
+            def relabel(hooks: object, review: dict) -> dict:
+                for each in review["request"]["objects"]:
+                    each["metadata"]["labels"] = {"by": value}
+                return convert(hooks, review)
+            return relabel
+        for i in range(40):  # more than are always scanned
+            self.create("v1", f"d{i}", address="a:1")
+        one = doors("v1alpha1") + "/d0"
+        for value, form in enumerate(("", ";as=PartialObjectMetadata;g=meta.k8s.io;v=v1", ";as=Table;g=meta.k8s.io;v=v1") * 2):
+            self.hooks.pages["/convert"] = labelling(str(value))
+            shown = self.api.must("GET", one, headers={"Accept": "application/json" + form})
+            shown = shown["rows"][0]["object"] if "rows" in shown else shown
+            self.assertEqual(shown["metadata"]["labels"], {"by": str(value)})
+            listed = self.api.items(f"{doors('v1alpha1')}?labelSelector=by={value}")
+            self.assertEqual([each["metadata"]["labels"] for each in listed], [{"by": str(value)}] * 40)
+
+    def test_only_a_get_with_a_resource_version_does_without_the_webhook(self) -> None:
+        self.create("v1", "x", address="e:5", copies=1)
+        one = doors("v1alpha1") + "/x"
+        self.api.get(one)
+        self.hooks.pages["/convert"] = fail
+        self.assertEqual([self.api.status(one + rest) for rest in ("", "/scale", "?resourceVersion=0")], [500, 500, 200])
+
     def test_a_watch_sees_what_others_write(self) -> None:
         watch = Process("watch", self.folder, [KUBECTL, "get", "doors.v1alpha1.example.com", "--watch",
                                                "-o", "jsonpath={.metadata.name}={.spec.host}{'\\n'}"])

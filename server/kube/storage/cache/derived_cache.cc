@@ -22,6 +22,10 @@ DerivedCache::Slot DerivedCache::SlotOf(uint64_t form, std::string_view key, int
   return {mod_revision, static_cast<int64_t>(base::Hash64(key, form) & kHashBits)};
 }
 
+std::atomic<uint32_t>& DerivedCache::corrections(std::string_view group) {
+  return corrections_[base::Hash64(group, 0) % corrections_.size()];
+}
+
 void DerivedCache::Add(Slot slot, const base::SharedBytes& entry, Admission admission) {
   if (admission == Admission::kAlways) return Replace(slot, entry, {});
   entries_.Offer(std::array{kv::RecordSlot{slot, entry}});

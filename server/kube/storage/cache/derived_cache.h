@@ -5,6 +5,8 @@
 // a disk. Owner: Store. Threads: any. Reasons: docs/decisions/0040-read-path.md.
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -44,12 +46,16 @@ class DerivedCache {
   // other entries, a list of those objects would evict them, and each costs a call to get back.
   kv::ValueCache& conversions() { return conversions_; }
   ItemSizes& sizes() { return sizes_; }
+  // How often a conversion webhook of the API group has contradicted a cached result. Groups may
+  // share a counter, which only costs them entries.
+  std::atomic<uint32_t>& corrections(std::string_view group);
 
  private:
   const size_t budget_bytes_;
   kv::ValueCache entries_;
   kv::ValueCache conversions_;
   ItemSizes sizes_;
+  std::array<std::atomic<uint32_t>, 1024> corrections_{};
 };
 
 }  // namespace pintle::server::kube
