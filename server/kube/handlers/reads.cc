@@ -59,10 +59,10 @@ void AnswerGet(const CallPtr& call, const StoreView& confirmed) {
     if (!pair.ok()) return call->reply.SendError(pair.error());
     if (call->resource().converter == nullptr) return SendEntry(call, items, {pair->encoded});
     ConvertForGet(call, pair->encoded,
-                 [call, items = std::move(items)](const Result<Pairs>& served) mutable {
-                   if (!served.ok()) return call->reply.SendError(served.error());
-                   SendEntry(call, items, {served->front()});
-                 });
+                  [call, items = std::move(items)](const Result<Pairs>& served) mutable {
+                    if (!served.ok()) return call->reply.SendError(served.error());
+                    SendEntry(call, items, {served->front()});
+                  });
   });
 }
 
@@ -87,13 +87,13 @@ void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use)
   auto decode = [call, use = std::move(use)](const Result<StoredPair>& pair) mutable {
     if (!pair.ok()) return use(pair.error());
     ConvertForGet(call, pair->encoded,
-                 [call, use = std::move(use)](Result<Pairs> converted) mutable {
-                   if (!converted.ok()) return use(std::move(converted).error());
-                   kv::KeyValueView parsed;
-                   if (!kv::ParseKeyValue(*converted->front(), parsed))
-                     return use(InternalError("unreadable key-value pair in the store"));
-                   use(DecodeStored(call->resource(), parsed));
-                 });
+                  [call, use = std::move(use)](Result<Pairs> converted) mutable {
+                    if (!converted.ok()) return use(std::move(converted).error());
+                    kv::KeyValueView parsed;
+                    if (!kv::ParseKeyValue(*converted->front(), parsed))
+                      return use(InternalError("unreadable key-value pair in the store"));
+                    use(DecodeStored(call->resource(), parsed));
+                  });
   };
   WithView(call, /*newest_local=*/false, [call, decode = std::move(decode)](auto view) mutable {
     if (!view.ok()) return decode(FromMember(view.status(), false));

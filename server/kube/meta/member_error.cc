@@ -49,7 +49,7 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
   StatusError error = InternalError(message);
   error.lacks_key = absl::IsDataLoss(status);
   // A full lease is replaced like an expired one, or a burst of Events would fail for a minute.
-  error.lease_gone = says("requested lease not found") || status == kv::ErrLeaseFull();
+  error.lease_gone = says("requested lease not found") || says("the lease's expiry could exceed");
   return error;
 }
 
