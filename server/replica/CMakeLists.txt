@@ -65,9 +65,11 @@ pintle_sources(pintle_member
     requests/member_change_router.cc
     requests/request_intake.cc
     requests/value_check.cc
+    snapshots/archive_spool.cc
     snapshots/background_writer.cc
     snapshots/snapshot_receiver.cc
     snapshots/snapshot_sender.cc
+    snapshots/spool_part.cc
     snapshots/store_freezer.cc
     space/alarm_proposer.cc
     space/auto_compactor.cc

@@ -1,5 +1,5 @@
 // ArchiveFeed: the records that a compaction is about to remove, kept for the archiver
-// (server/archive).
+// (server/archive). They are in frozen stores until snapshots/archive_spool.h has copied them.
 //
 // Apply never waits for the archiver. At the bounds, the oldest are lost. Threads: any.
 #pragma once
@@ -21,6 +21,7 @@ struct HeldStore {
   std::shared_ptr<const kv::BackendReader> content;
   int64_t compacted = -1;
   int64_t revision = 0;
+  bool is_whole = true;  // false: it lacks the records up to `compacted` that are still live
 
   bool Continues(int64_t archived) const { return compacted <= archived && archived < revision; }
 };
@@ -34,11 +35,19 @@ class ArchiveFeed {
   // Whether a compaction to `revision` would remove records that are neither archived nor held.
   bool NeedsHold(int64_t revision) const;
   void Hold(HeldStore held);
-  // Drops the oldest held stores, until the rest pin no more than the store's size on disk.
+  // Drops the oldest stores in memory, until the rest pin no more than the store's size on disk.
   void LimitHeld(uint64_t store_bytes);
   int64_t released() const;
   // Rises whenever the archiver gets further.
   uint64_t progress() const { return progress_; }
+
+  // --- For the spool
+  // The oldest store in memory that ends after `revision`.
+  std::optional<HeldStore> InMemoryAfter(int64_t revision) const;
+  // `part` replaces the stores and the part that end from `first_revision` to its own revision.
+  void MoveToDisk(int64_t first_revision, HeldStore part);
+  // The revision of the oldest part that is still needed; INT64_MAX: none is.
+  int64_t OldestOnDisk() const;
 
   // --- For the archiver
   void NoteProgress() { ++progress_; }
@@ -51,13 +60,12 @@ class ArchiveFeed {
   LocalMarks& local_marks() { return local_marks_; }
 
  private:
-  uint64_t HeldBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-
   LocalMarks local_marks_;
   std::atomic<uint64_t> progress_ = 0;
   mutable base::Mutex mutex_;
   int64_t released_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::deque<HeldStore> held_ ABSL_GUARDED_BY(mutex_);
+  std::deque<HeldStore> in_memory_ ABSL_GUARDED_BY(mutex_);
+  std::deque<HeldStore> on_disk_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::replica

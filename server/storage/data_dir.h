@@ -72,6 +72,8 @@ class DataDir {
   const std::string& log_folder() const { return log_.folder(); }
   std::string witness_path() const { return log_.witness(); }
   std::string peers_path() const { return member_ + "/peers"; }
+  std::string peer_memory_path() const { return member_ + "/peer_memory"; }
+  std::string spool_folder() const { return member_ + "/spool"; }
   std::string forced_path() const { return member_ + "/forced"; }
   // The store in use; the folder need not be there yet.
   std::string store_folder() const;

@@ -1,6 +1,7 @@
 #include "server/archive/writer/segment_writer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/status_macros.h"
 #include "kv/record/gap.h"
@@ -26,7 +27,11 @@ absl::StatusOr<int64_t> SegmentWriter::Read(replica::HeldStore store, bool is_he
   const bool precedes_epochs = !chain.empty() && end.last < last_in_format1;
   if (precedes_epochs) store.revision = std::min(store.revision, last_in_format1);
   if (is_held) {
-    PINTLE_ASSIGN_OR_RETURN(chain, replica::ReadEpochChain(*store.content));
+    PINTLE_ASSIGN_OR_RETURN(replica::EpochChain held, replica::ReadEpochChain(*store.content));
+    // The spool outlives a log that has lost its end, and may then have writes that were dropped.
+    if (Compare(held, chain).kind == replica::Relation::Kind::kFork)
+      return absl::FailedPreconditionError("the kept writes belong to another history");
+    chain = std::move(held);
   }
   PINTLE_ASSIGN_OR_RETURN(const int64_t last,
                           AddRevisions(store, end.last, segment_bytes_, contents));

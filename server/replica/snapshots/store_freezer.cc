@@ -11,6 +11,16 @@
 
 namespace pintle::server::replica {
 
+StoreFreezer::StoreFreezer(Dependencies dependencies)
+    : deps_(std::move(dependencies)),
+      archive_spool_({.clock = deps_.clock,
+                      .files = deps_.files,
+                      .directory = deps_.data_dir.spool_folder(),
+                      .apply_mailbox = deps_.apply_mailbox,
+                      .snapshot_mailbox = deps_.snapshot_mailbox,
+                      .feed = deps_.archive_feed,
+                      .is_store_usable = [this] { return !deps_.repair.unfinished(); }}) {}
+
 std::shared_ptr<const kv::BackendReader> StoreFreezer::Track(
     std::shared_ptr<const kv::BackendReader> content, Timed timed) {
   const kv::BackendReader* const reader = content.get();
@@ -76,9 +86,11 @@ void StoreFreezer::ScheduleForArchive(ArchiveDone done) {
 
 void StoreFreezer::HoldForArchive() {
   const kv::Store& store = deps_.store.store();
-  if (deps_.archive_feed != nullptr && !store.compacted() &&
-      deps_.archive_feed->NeedsHold(store.view()->compact_revision()))
-    deps_.archive_feed->Hold(FreezeForArchive());
+  if (deps_.archive_feed == nullptr || store.compacted() ||
+      !deps_.archive_feed->NeedsHold(store.view()->compact_revision()))
+    return;
+  deps_.archive_feed->Hold(FreezeForArchive());
+  archive_spool_.Schedule();
 }
 
 void StoreFreezer::BeginContentCheck(raft::Index index) {

@@ -19,6 +19,7 @@
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/local_member.h"
+#include "server/replica/snapshots/archive_spool.h"
 #include "server/replica/space/frozen_readers.h"
 #include "server/replica/store/active_store.h"
 #include "server/replica/store/index_keeper.h"
@@ -44,8 +45,11 @@ class StoreFreezer {
     ApplyMailbox& apply_mailbox;
     SnapshotMailbox& snapshot_mailbox;
     ArchiveFeed* archive_feed;  // may be null
+    storage::FileSystem& files;
   };
-  explicit StoreFreezer(Dependencies dependencies) : deps_(std::move(dependencies)) {}
+  explicit StoreFreezer(Dependencies dependencies);
+
+  ArchiveSpool& archive_spool() { return archive_spool_; }
 
   void ScheduleSnapshot(raft::MemberId follower);
   void ScheduleBackup(LocalMember::FreezeDone done);
@@ -71,6 +75,7 @@ class StoreFreezer {
   void FreezeForIndex(TaskSlot& claimed);
 
   const Dependencies deps_;
+  ArchiveSpool archive_spool_;
   TaskSlot index_step_;
   TaskSlot index_update_;  // a step that is queued may come after the compaction has begun
 };

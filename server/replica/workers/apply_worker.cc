@@ -86,6 +86,9 @@ bool ApplyWorker::Step(bool compact) {
   const kv::Store& store = deps_.store.store();
   if (deps_.apply_progress.stopped() || store.has_unknown_keys()) return false;
   for (bool due = compact; due || store.compaction_is_behind(); due = false) {
+    if (!store.compacted() && !deps_.freezer.archive_spool().AllowsCompaction(
+                                  store.finished_compaction(), store.view()->compact_revision()))
+      return false;
     const absl::StatusOr<bool> more = deps_.applier.CompactSlice();
     if (!more.ok()) deps_.repair.WriteFailed(more.status());
     if (!more.ok() || !*more) return false;

@@ -349,6 +349,7 @@ void Driver::Tick() {
 void Driver::TickBackground() {
   const ThreadRole::Scope role(kLoopThread);
   deps_.housekeeping.TickBackground(*replica_, *this);
+  deps_.freezer.archive_spool().Tick();
 }
 
 // Without its store a leader answers nobody.

@@ -1,6 +1,7 @@
 """--archive with a directory: what it keeps, what it restores, and what it says when files or the location fail."""
 
 import os
+import shutil
 import signal
 import time
 from pathlib import Path
@@ -101,7 +102,27 @@ class OneMember(ArchiveTest):
         self.assertIn("begins with", self.export("--at=2001-01-01T00:00:00Z", status=1))
         self.assertIn("is not a time or a revision", self.export("--at=2026-05-01 10:00", status=2))
 
-    def test_a_location_that_fails_costs_a_reported_gap_and_no_write(self):
+    def test_an_outage_leaves_no_gap_after_many_compactions_a_restart_and_a_crash(self):
+        self.start()
+        self.wait_archived(put(self.cluster, "key", "before"))
+        points = []
+        with self.outage():
+            for stop in (signal.SIGTERM, signal.SIGKILL):
+                lease = self.cluster.gateway().must("lease/grant", {"TTL": 600})["ID"]
+                put(self.cluster, "key", stop.name, lease=lease)
+                points.append((now(), pairs(self.cluster)))
+                for i in range(40):
+                    compact(self.cluster, put(self.cluster, "key", str(i)))
+                self.cluster.etcdctl("defrag")  # so that the WAL cannot bring anything back
+                self.cluster.members[0].stop(stop)
+                self.cluster.start()
+        self.assertEqual(self.wait_archived(put(self.cluster, "key", "after"))["gaps"], [])
+        self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
+        for moment, expected in points:
+            self.assertEqual(pairs(self.restored(f"--at={moment}")), expected)
+        wait_for("the spool to be removed", lambda: not os.listdir(f"{self.cluster.data_dir(0)}/member/spool"))
+
+    def test_writes_that_are_given_up_cost_a_reported_gap(self):
         self.start()
         put(self.cluster, "key-of-the-past")
         before = put(self.cluster, "key", "before")
@@ -109,8 +130,11 @@ class OneMember(ArchiveTest):
         with self.outage():
             self.cluster.etcdctl("del", "key", "--prefix")
             in_gap = now()
-            for i in range(36):  # more compactions than a member holds stores for
+            for i in range(6):
                 compact(self.cluster, put(self.cluster, "other", str(i)))
+            self.cluster.stop()
+            shutil.rmtree(f"{self.cluster.data_dir(0)}/member/spool")
+            self.cluster.start()
             self.wait_finding("archive", "m1 cannot update the archive")
         gap, = self.wait_archived(put(self.cluster, "key", "after"))["gaps"]
         self.assertEqual(gap["from"]["revision"], before)

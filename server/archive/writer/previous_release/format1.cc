@@ -111,8 +111,9 @@ bool GoBackToHead(const FileName& head, const replica::ArchiveFeed& feed,
   if (head.last >= store.revision) return false;
   const std::optional<replica::HeldStore> source =
       head.last < store.compacted ? feed.HeldAfter(head.last) : store;
-  if (source) store = {source->content, source->compacted, head.last};
-  return source.has_value();
+  if (!source || !source->is_whole) return false;
+  store = {source->content, source->compacted, head.last};
+  return true;
 }
 
 absl::Status WriteGuard(ArchiveFiles& files, const std::string& series, const Origin& origin) {
