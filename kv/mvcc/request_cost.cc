@@ -5,9 +5,11 @@
 #include <variant>
 
 #include "absl/container/inlined_vector.h"
+#include "kv/apply_cost.h"
 #include "kv/errors.h"
 #include "kv/mvcc/read_planner.h"
 #include "kv/mvcc/selection.h"
+#include "kv/mvcc/store_view.h"
 
 namespace pintle::kv {
 namespace {
@@ -26,8 +28,14 @@ constexpr int64_t kRecordOverheadBytes = 50;
 constexpr int64_t kBytesPerOp = 1000;
 constexpr int64_t kBytesPerTxn = 2000;
 constexpr int64_t kPlanBytesPerRead = 600;
+// In a peer's frame, the log, the record and the segment that is written. The member that receives
+// the request has its own limits for that.
+constexpr int64_t kFollowerCopiesOfValue = 4;
 
 constexpr int64_t kSampledEntries = 256;
+
+// Only the member that has received a request reads its ranges and previous values.
+enum class MemberRole { kResponds, kOnlyApplies };
 
 int64_t DeletionBytes(int64_t keys, int64_t key_bytes) {
   return keys * kDeletionBytesPerKey + key_bytes * kDeletionCopiesOfKey;
@@ -144,8 +152,13 @@ class CostEstimator {
   // The index counts the keys of a range, but only a walk finds their sizes. A range that does not
   // fit into `max_walked_entries` is taken for as large as the store.
   CostEstimator(KeyTree::Root keys, const LeaseRoots& leases, const StoreSize& size,
-                const TxnPuts& puts, int64_t max_walked_entries)
-      : keys_(keys), leases_(leases), size_(size), puts_(puts), walk_left_(max_walked_entries) {}
+                MemberRole role, const TxnPuts& puts, int64_t max_walked_entries)
+      : keys_(keys),
+        leases_(leases),
+        size_(size),
+        responds_(role == MemberRole::kResponds),
+        puts_(puts),
+        walk_left_(max_walked_entries) {}
 
   // Of the operations in all branches, whichever are executed.
   int64_t op_bytes() const { return op_bytes_; }
@@ -154,9 +167,10 @@ class CostEstimator {
 
   CommandCost operator()(const PutRequest& put) {
     if (put.lease && IsFullFor(put)) overfills_lease_ = true;
-    if (!put.prev_kv && !put.ignore_value) return {};
+    CommandCost cost{.peak_bytes = responds_ ? 0 : kFollowerCopiesOfValue * std::ssize(put.value)};
+    if (!put.prev_kv && !put.ignore_value) return cost;
     const EntrySizes old = Measure({base::BytesOrView::View(put.key), {}}, 0, 1);
-    CommandCost cost = put.prev_kv ? CostOfResponse(old, /*keys_only=*/false) : CommandCost();
+    if (put.prev_kv && responds_) cost.Add(CostOfResponse(old, /*keys_only=*/false));
     if (put.ignore_value) cost.peak_bytes += 2 * old.record_bytes;
     return cost;
   }
@@ -166,7 +180,7 @@ class CostEstimator {
       return Measure(request.range, 0, count);
     });
     CommandCost cost = CostOfDeletion(deleted);
-    if (request.prev_kv) cost.Add(CostOfResponse(deleted, /*keys_only=*/false));
+    if (request.prev_kv && responds_) cost.Add(CostOfResponse(deleted, /*keys_only=*/false));
     cost.deletion_bytes = cost.peak_bytes;
     return cost;
   }
@@ -180,6 +194,7 @@ class CostEstimator {
   }
 
   CommandCost operator()(const RangeRequest& request) {
+    if (!responds_) return {};
     const bool is_past = request.revision > 0;
     int64_t count = CountLive(keys_, request.range);
     // Tombstones are among the dirty entries.
@@ -316,6 +331,7 @@ class CostEstimator {
   const KeyTree::Root keys_;
   const LeaseRoots& leases_;
   const StoreSize& size_;
+  const bool responds_;
   const TxnPuts& puts_;
   int64_t walk_left_;
   int64_t op_bytes_ = 0;
@@ -323,22 +339,14 @@ class CostEstimator {
   bool overstates_plan_ = false;
 };
 
-}  // namespace
-
-int64_t MaxStepsOfTxn(KeyTree::Root keys) {
-  // These delay all other writes by about a quarter of a second.
-  constexpr int64_t kMinSteps = 8'000'000;
-  return std::max(kMinSteps, 2 * (KeyTree::CountLive(keys, {}) + KeyTree::CountDirty(keys, {})));
-}
-
-absl::StatusOr<int64_t> CheckCostOf(const Command& command, KeyTree::Root keys,
-                                    const LeaseRoots& leases, const StoreSize& size) {
+absl::StatusOr<int64_t> CheckCostFor(MemberRole role, const Command& command, KeyTree::Root keys,
+                                     const LeaseRoots& leases, const StoreSize& size) {
   const int64_t max_bytes = size.max_write_bytes();
   const int64_t max_steps = MaxStepsOfTxn(keys);
   const TxnPuts puts(command);
   CommandCost cost;
   for (const int64_t max_walked : {kSampledEntries, max_steps}) {
-    CostEstimator estimator(keys, leases, size, puts, max_walked);
+    CostEstimator estimator(keys, leases, size, role, puts, max_walked);
     cost = std::visit(estimator, command);
     cost.peak_bytes += estimator.op_bytes();
     if (estimator.overfills_lease()) return ErrLeaseFull();
@@ -353,6 +361,43 @@ absl::StatusOr<int64_t> CheckCostOf(const Command& command, KeyTree::Root keys,
       std::max<int64_t>(1, max_bytes / 2 / (cost.deletion_bytes / cost.deleted_keys));
   return std::holds_alternative<LeaseRevokeRequest>(command) ? ErrRevocationTooLarge(fitting)
                                                              : ErrDeletionTooLarge(fitting);
+}
+
+const StoreView::Content& ContentOfView(const ReadView& view) {
+  return dynamic_cast<const StoreView&>(view).content();
+}
+
+}  // namespace
+
+int64_t MaxStepsOfTxn(KeyTree::Root keys) {
+  // These delay all other writes by about a quarter of a second.
+  constexpr int64_t kMinSteps = 8'000'000;
+  return std::max(kMinSteps, 2 * (KeyTree::CountLive(keys, {}) + KeyTree::CountDirty(keys, {})));
+}
+
+absl::StatusOr<int64_t> CheckCostOf(const Command& command, KeyTree::Root keys,
+                                    const LeaseRoots& leases, const StoreSize& size) {
+  return CheckCostFor(MemberRole::kResponds, command, keys, leases, size);
+}
+
+absl::Status CheckApplyCost(const ReadView& view, const Command& command,
+                            int64_t memory_limit_bytes) {
+  const StoreView::Content& content = ContentOfView(view);
+  StoreSize size = content.size;
+  size.memory_limit_bytes = memory_limit_bytes;
+  return CheckCostFor(MemberRole::kOnlyApplies, command, content.keys, content.leases, size)
+      .status();
+}
+
+std::vector<std::string> FirstKeysOfLease(const ReadView& view, LeaseId lease, size_t max_keys,
+                                          size_t max_bytes) {
+  std::vector<std::string> keys;
+  size_t bytes = 0;
+  VisitKeysOf(ContentOfView(view).leases, lease, [&](std::string_view key) {
+    bytes += keys.emplace_back(key).size();
+    return keys.size() < max_keys && bytes < max_bytes;
+  });
+  return keys;
 }
 
 }  // namespace pintle::kv

@@ -3,7 +3,7 @@
 //
 // A request of a few bytes can delete or read every key. Once it is committed, every member has to
 // apply it, and one that runs out of memory does so again at each restart. Apply never asks here,
-// since members have different limits.
+// since members have different limits. kv/apply_cost.h is the same check for the other members.
 //
 // Pure; any thread. The time is O(log n) per range, and a bounded walk if the result is close.
 #pragma once

@@ -135,6 +135,7 @@ class StoreView : public ReadView,
   absl::StatusOr<int64_t> CheckCost(const Command& command) const override {
     return CheckCostOf(command, content_.keys, content_.leases, content_.size);
   }
+  const Content& content() const { return content_; }
   int64_t unknown_through() const override { return content_.unknown_through; }
   absl::Status CheckNeededValues(const Command& command, uint64_t max_bytes) const override;
   std::vector<RecordOutline> RecordsIn(const RevisionSpan& span) const override;

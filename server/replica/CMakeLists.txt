@@ -110,6 +110,7 @@ pintle_sources(pintle_member
     workers/store_writer.cc
     workers/succession.cc
   COLD
+    cluster/peer_memory.cc
     codec/downgrade_codec.cc
     core/cluster_requests.cc
     damage/damage_log.cc

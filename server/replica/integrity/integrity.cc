@@ -54,6 +54,7 @@ void Integrity::Heard(const pintlepb::CheckNotice& notice) {
 }
 
 void Integrity::Heard(const pintlepb::MemberStatus& status) {
+  host_.NoteMemoryLimits(status);  // a learner applies every entry too
   const raft::MemberId from(status.member());
   if (from == self_ || std::ranges::count(host_.Voters(), from) == 0) return;
   const std::lock_guard lock(mutex_);
@@ -103,13 +104,25 @@ void Integrity::NoteRoom(const pintlepb::MemberStatus& status) {
                                       status.keeps_alarm(), status.avoids_leadership());
 }
 
-void Integrity::Tick(absl::Time now, bool is_leader) {
+pintlepb::PeerRequest Integrity::OwnStatus() const {
   pintlepb::PeerRequest request;
   pintlepb::MemberStatus& status = *request.mutable_status();
   status.set_member(self_.value());
   status.set_disk_is_full(host_.DiskIsFull());
   status.set_keeps_alarm(host_.QuotaKeepsAlarm());
   status.set_avoids_leadership(host_.AvoidsLeadership());
+  return request;
+}
+
+void Integrity::PeerConnected() {
+  pintlepb::PeerRequest request = OwnStatus();
+  host_.AddMemoryLimits(*request.mutable_status());
+  host_.Broadcast(request);
+}
+
+void Integrity::Tick(absl::Time now, bool is_leader) {
+  pintlepb::PeerRequest request = OwnStatus();
+  pintlepb::MemberStatus& status = *request.mutable_status();
   {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;
@@ -124,6 +137,7 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     next_report_ = now + kReportEvery;
     AddHashes(status);
   }
+  host_.AddMemoryLimits(status);
   host_.Broadcast(request);
   AnnounceCheck(now);
   LookAtHashes(is_leader);

@@ -61,6 +61,8 @@ class Integrity {
     virtual bool QuotaKeepsAlarm() const = 0;
     virtual bool AvoidsLeadership() const = 0;
     virtual std::optional<ContentCheck::Progress> CheckProgress() const = 0;
+    virtual void AddMemoryLimits(pintlepb::MemberStatus& status) = 0;
+    virtual void NoteMemoryLimits(const pintlepb::MemberStatus& status) = 0;
     // To every other member; it may be lost.
     virtual void Broadcast(const pintlepb::PeerRequest& request) = 0;
     virtual void ReportCorruption(const absl::Status& why) = 0;
@@ -82,6 +84,8 @@ class Integrity {
   // By whomever. Whoever disarms it, however soon, knows of what was seen before.
   void Raised(const kv::Alarm& alarm);
 
+  // A peer must know this member's memory limit before it admits much, even if this member stops.
+  void PeerConnected();
   void Heard(const pintlepb::MemberStatus& status);
   void Heard(const pintlepb::CheckNotice& notice);
   // From one thread.
@@ -93,6 +97,7 @@ class Integrity {
     absl::Time heard_at;
   };
 
+  pintlepb::PeerRequest OwnStatus() const;
   void AddHashes(pintlepb::MemberStatus& status) const;
   void AnnounceCheck(absl::Time now);
   void NoteRoom(const pintlepb::MemberStatus& status);

@@ -8,6 +8,7 @@
 
 #include "server/replica/clock.h"
 #include "server/replica/cluster/cluster.h"
+#include "server/replica/cluster/peer_memory.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposer.h"
 #include "server/replica/counters.h"
@@ -28,6 +29,7 @@ class IntegrityHost final : public Integrity::Host {
     PeerTransport& transport;
     const kv::Store& store;
     const Cluster& cluster;
+    PeerMemory& peer_memory;
     const DiskSpace& disk_space;
     const Quota& quota;
     const ContentCheck& content_check;
@@ -43,6 +45,10 @@ class IntegrityHost final : public Integrity::Host {
   bool QuotaKeepsAlarm() const override;
   bool AvoidsLeadership() const override { return deps_.options.avoid_leadership; }
   std::optional<ContentCheck::Progress> CheckProgress() const override;
+  void AddMemoryLimits(pintlepb::MemberStatus& status) override { deps_.peer_memory.AddTo(status); }
+  void NoteMemoryLimits(const pintlepb::MemberStatus& status) override {
+    deps_.peer_memory.Heard(status);
+  }
   void Broadcast(const pintlepb::PeerRequest& request) override;
   void ReportCorruption(const absl::Status& why) override;
   void Raise(const kv::Alarm& alarm) override;

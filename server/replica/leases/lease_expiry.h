@@ -2,13 +2,18 @@
 // long ones. They are appended directly and never forwarded: a deposed leader must not revoke,
 // through the new one, a lease that was renewed there.
 //
+// A lease can have more keys than a member has the memory to delete, as when it got them before
+// that member joined. Its keys are then deleted in parts, until the rest fit into the revocation.
+//
 // Thread: the main loop.
 #pragma once
 
+#include <set>
 #include <span>
 #include <string>
 
 #include "kv/command.h"
+#include "kv/store.h"
 #include "raft/entry.h"
 #include "server/replica/clock.h"
 #include "server/replica/core/apply_progress.h"
@@ -17,6 +22,7 @@
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
 #include "server/replica/leases/lessor.h"
+#include "server/replica/requests/cost_check.h"
 
 namespace pintle::server::replica {
 
@@ -31,6 +37,8 @@ class LeaseExpiry {
     Lessor& lessor;
     const ApplyProgress& apply_progress;
     LogProposer& proposer;
+    const kv::Store& store;
+    const CostCheck& cost_check;
   };
   explicit LeaseExpiry(const Dependencies& dependencies) : deps_(dependencies) {}
 
@@ -41,7 +49,16 @@ class LeaseExpiry {
   void Appended(std::span<const raft::Entry> entries);
 
  private:
+  // False: it has too many keys.
+  bool Revoke(raft::RawNode& node, kv::LeaseId id);
+  void DeletePart(raft::RawNode& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kLoopThread);
+
   const Dependencies deps_;
+  // The expired leases with too many keys. They count only in that term, since another leader may
+  // have renewed them.
+  std::set<kv::LeaseId> too_large_ ABSL_GUARDED_BY(kLoopThread);
+  raft::Term too_large_in_ ABSL_GUARDED_BY(kLoopThread);
+  raft::Index last_part_ ABSL_GUARDED_BY(kLoopThread);
   raft::Term all_checkpointed_in_ ABSL_GUARDED_BY(kLoopThread);
 };
 

@@ -212,6 +212,7 @@ class Member final : public LocalMember {
   // cluster/
   Cluster cluster_;
   PeerDirectory peers_;
+  PeerMemory peer_memory_;
 
   // time/
   ClusterClock cluster_clock_;
@@ -257,7 +258,7 @@ class Member final : public LocalMember {
   StoreFreezer freezer_;
 
   // requests/
-  CostCheck cost_check_{store_, options_->store.memory_limit_bytes};
+  CostCheck cost_check_{store_, options_->store.memory_limit_bytes, peer_memory_};
   ValueCheck value_check_;
   RequestIntake intake_;
   MemberChangeRouter change_router_;

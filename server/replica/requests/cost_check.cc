@@ -1,11 +1,15 @@
 #include "server/replica/requests/cost_check.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_format.h"
+#include "kv/apply_cost.h"
 #include "kv/auth/authorize.h"
+#include "kv/errors.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
 #include "server/replica/requests/field_scan.h"
@@ -16,6 +20,8 @@ namespace {
 // The limit on pending requests bounds the sum of smaller plans.
 constexpr int64_t kMinCountedPlanBytes = 8 << 10;
 constexpr int64_t kMinPlanBudgetBytes = 16 << 20;
+// Every member has the memory for the values of a smaller request.
+constexpr size_t kMinCostlyRequestBytes = size_t{8} << 20;
 
 // Field numbers: proto/etcd/rpc.proto. A put's lease, prev_kv and ignore_value follow its value.
 bool PutMayBeCostly(std::string_view put) {
@@ -58,22 +64,58 @@ struct CountedPlan {
 
 }  // namespace
 
+bool MayDeleteMany(RequestKind kind, std::string_view body) {
+  const auto is_range = [](std::string_view deletion) {
+    constexpr uint32_t kRangeEnd = 2;
+    return HasFieldThat(deletion, [](const auto& field) { return field.number == kRangeEnd; });
+  };
+  if (kind == RequestKind::kDeleteRange) return is_range(body);
+  if (kind != RequestKind::kTxn) return kind == RequestKind::kLeaseRevoke;
+  const auto in_op = [&](const base::WireField& field) {
+    constexpr uint32_t kDeleteRange = 3, kTxn = 4;
+    return field.number == kTxn || (field.number == kDeleteRange && is_range(field.bytes));
+  };
+  return HasFieldThat(body, [&](const base::WireField& field) {
+    constexpr uint32_t kCompare = 1;
+    return field.number != kCompare && HasFieldThat(field.bytes, in_op);
+  });
+}
+
 bool MayBeCostly(RequestKind kind, std::string_view body) {
+  if (body.size() >= kMinCostlyRequestBytes) return true;
   if (kind == RequestKind::kPut) return PutMayBeCostly(body);
   if (kind == RequestKind::kTxn) return TxnMayBeCostly(body);
   if (kind == RequestKind::kDeleteRange) return HasMoreThanKey(body);
   return kind == RequestKind::kLeaseRevoke;
 }
 
-CostCheck::CostCheck(const kv::Store& store, int64_t memory_limit_bytes)
-    : store_(store), max_plan_bytes_(std::max(memory_limit_bytes / 16, kMinPlanBudgetBytes)) {}
+CostCheck::CostCheck(const kv::Store& store, int64_t memory_limit_bytes, const PeerMemory& peers)
+    : store_(store),
+      peers_(peers),
+      max_plan_bytes_(std::max(memory_limit_bytes / 16, kMinPlanBudgetBytes)) {}
+
+absl::Status CostCheck::CheckPeers(const kv::ReadView& view, const kv::Command& command) const {
+  const std::optional<PeerMemory::Limit> lowest = peers_.Lowest();
+  if (!lowest) return absl::OkStatus();
+  absl::Status status = kv::CheckApplyCost(view, command, lowest->bytes);
+  if (status.ok() || status == kv::ErrTxnReadsTooMuch()) return status;
+  return {status.code(), absl::StrFormat("%s (member %x has the lowest limit, %d MiB)",
+                                         status.message(), lowest->member, lowest->bytes >> 20)};
+}
+
+bool CostCheck::Fits(const kv::Command& command) const {
+  const std::shared_ptr<const kv::ReadView> view = store_.view();
+  return CheckPeers(*view, command).ok() && view->CheckCost(command).ok();
+}
 
 absl::StatusOr<int64_t> CostCheck::PlanBytesOf(const kv::auth::Caller& caller, RequestKind kind,
                                                std::string_view body) const {
   const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   if (!command.ok()) return 0;  // apply rejects it
   const std::shared_ptr<const kv::ReadView> view = store_.view();
-  absl::StatusOr<int64_t> bytes = view->CheckCost(*command);
+  // The peer comes first, since the advice in its error then holds for both.
+  const absl::Status of_peers = CheckPeers(*view, *command);
+  absl::StatusOr<int64_t> bytes = of_peers.ok() ? view->CheckCost(*command) : of_peers;
   if (bytes.ok()) return bytes;
   // The error must not tell a caller about keys that it has no permission for.
   const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };

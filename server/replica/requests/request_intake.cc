@@ -1,5 +1,6 @@
 #include "server/replica/requests/request_intake.h"
 
+#include <string>
 #include <utility>
 
 #include "base/byte_codec.h"
@@ -40,6 +41,28 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
     return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
+  if (!MayDeleteMany(kind, sent) || HasAppliedAllCommitted())
+    return CheckCostAndSubmit(caller, kind, body, std::move(done));
+  // A member that is behind would not count the keys that it has yet to get.
+  Read(/*wait_for_apply=*/true, [this, caller, kind, body = std::string(body),
+                                 done = std::move(done)](const auto& view) mutable {
+    if (!view.ok()) return done(view.status());
+    CheckCostAndSubmit(caller, kind, body, std::move(done));
+  });
+}
+
+// Only a leader can know that, and only once it has applied an entry of its own term.
+bool RequestIntake::HasAppliedAllCommitted() const {
+  const RaftStatus status = deps_.raft_status.Get();
+  return status.soft_state.role == raft::Role::kLeader &&
+         deps_.apply_progress.no_op_term() == status.term &&
+         deps_.apply_progress.applied_index() >= status.commit_index;
+}
+
+void RequestIntake::CheckCostAndSubmit(const kv::auth::Caller& caller, RequestKind kind,
+                                       std::string_view body, ProposeDone done) {
+  std::string_view sent = body;
+  TakeAuthorNote(sent);
   if (!deps_.cost_check.Admit(caller, kind, sent, done)) return;
   if (deps_.value_check.Concerns(kind, body))
     return deps_.value_check.CheckAndSubmit(caller, kind, body, std::move(done));

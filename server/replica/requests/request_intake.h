@@ -8,11 +8,13 @@
 #include <string_view>
 
 #include "base/status_macros.h"
+#include "server/replica/core/apply_progress.h"
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/log_proposer.h"
 #include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
+#include "server/replica/core/raft_status.h"
 #include "server/replica/core/read_gate.h"
 #include "server/replica/requests/cost_check.h"
 #include "server/replica/requests/value_check.h"
@@ -27,6 +29,8 @@ class RequestIntake {
   struct Dependencies {
     const MemberOptions& options;
     const Lifecycle& lifecycle;
+    const PublishedRaftStatus& raft_status;
+    const ApplyProgress& apply_progress;
     DiskSpace& disk_space;
     SpaceSharing& space_sharing;
     const SpaceControl& space_control;
@@ -57,6 +61,10 @@ class RequestIntake {
   void FailAll();
 
  private:
+  bool HasAppliedAllCommitted() const;
+  void CheckCostAndSubmit(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
+                          ProposeDone done);
+
   const Dependencies deps_;
 };
 

@@ -11,7 +11,10 @@ void PeerDispatcher::OnMessage(raft::Message message) {
   deps_.loop_mailbox.Receive(std::move(message));
 }
 void PeerDispatcher::OnUnreachable(raft::MemberId peer) { deps_.loop_mailbox.Unreachable(peer); }
-void PeerDispatcher::OnConnected(raft::MemberId peer) { deps_.loop_mailbox.Connected(peer); }
+void PeerDispatcher::OnConnected(raft::MemberId peer) {
+  deps_.loop_mailbox.Connected(peer);
+  deps_.integrity.PeerConnected();
+}
 void PeerDispatcher::OnGone(raft::MemberId peer) { deps_.loop_mailbox.LeaderGone(peer); }
 
 // An unknown or invalid request gets no response.

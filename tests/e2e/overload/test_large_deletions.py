@@ -5,6 +5,8 @@ import pathlib
 import re
 import unittest
 
+from tests.lib.cluster import EtcdCluster
+from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
 from tests.lib.member import Member
 from tests.lib.processes import main, temporary_directory
@@ -45,6 +47,54 @@ class LargeDeletions(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             self.assertEqual(sum(pool.map(delete, range(0, KEYS, part))), KEYS)
         self.assertLess(peak_bytes(member), MEMORY_LIMIT)
+
+    def test_the_lowest_limit_counts_on_every_member_also_while_its_own_is_down(self):
+        cluster = EtcdCluster(temporary_directory(self.addCleanup), 3, extra=[f"--max-txn-ops={KEYS_PER_TXN}"])
+        self.addCleanup(cluster.stop)
+        cluster.members[2].arguments.append(f"--memory-limit-bytes={32 << 20}")
+        cluster.start()
+        small = int(cluster.gateway(2).must("maintenance/status")["header"]["member_id"])
+        lease = cluster.gateway().must("lease/grant", {"TTL": 3600})["ID"]
+        for first in range(0, 4 * KEYS_PER_TXN, KEYS_PER_TXN):
+            cluster.gateway().must("kv/txn", {"success": [
+                {"request_put": {"key": key(number), "lease": lease if first < 2 * KEYS_PER_TXN else 0}}
+                for number in range(first, first + KEYS_PER_TXN)]})
+        cluster.kill(2)
+        for i in (0, 1):
+            cluster.members[i].stop()
+        for i in (0, 1):
+            cluster.start_member(i)
+
+        everything = {"key": key(0), "range_end": key(KEYS)}
+        for i in (0, 1):
+            cluster.wait_ready(i)
+            for method, request in (("kv/deleterange", everything), ("kv/put", {"key": key(KEYS), "lease": lease}),
+                                    ("kv/txn", {"success": [{"request_delete_range": everything}]})):
+                status, error = cluster.gateway(i).request(method, request)
+                self.assertEqual(status, 429, error)
+                self.assertIn(f"member {small:x} has the lowest limit, 32 MiB", error["message"])
+        cluster.members[2].arguments.pop()
+        cluster.start_member(2)
+        wait_for("the higher limit", lambda: cluster.gateway().request("kv/deleterange", everything)[0] == 200)
+
+    def test_a_lease_that_was_filled_under_a_higher_limit_expires_in_parts(self):
+        member = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(member.stop)
+        member.start(f"--max-txn-ops={KEYS_PER_TXN}")
+        gateway = member.gateway
+        ttl_seconds = 5  # for each transaction, and for the restart
+        lease = gateway.must("lease/grant", {"TTL": ttl_seconds})["ID"]
+        for first in range(0, 4 * KEYS_PER_TXN, KEYS_PER_TXN):
+            gateway.must("lease/keepalive", {"ID": lease})
+            gateway.must("kv/txn", {"success": [{"request_put": {"key": key(number), "lease": lease}}
+                                                for number in range(first, first + KEYS_PER_TXN)]})
+        before = int(gateway.must("kv/put", {"key": key(1)})["header"]["revision"])
+        member.stop()
+        member.start(f"--memory-limit-bytes={32 << 20}")
+        wait_for("the expiry", lambda: not gateway.must("lease/leases").get("leases"))
+        left = gateway.must("kv/range", {"key": key(0), "range_end": key(KEYS)})
+        self.assertEqual([pair["key"] for pair in left["kvs"]], [key(1)])
+        self.assertGreater(int(left["header"]["revision"]), before + 1)
 
     def test_many_sorted_ranges_in_a_write_keep_only_their_results(self):
         member = Member(temporary_directory(self.addCleanup))

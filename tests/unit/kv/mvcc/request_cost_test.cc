@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "kv/apply_cost.h"
 #include "kv/errors.h"
 #include "kv/index/key_index.h"
 #include "tests/unit/kv/model_store.h"
@@ -60,6 +61,21 @@ TEST_F(RequestCostTest, RejectsALargeDeletionWhereverItIs) {
   EXPECT_TRUE(Check(DeleteOf(Keys(0, fitting))).ok());
   // Another member may have proposed it.
   EXPECT_EQ(Delete(All()), "deleted@3 70000");
+}
+
+TEST_F(RequestCostTest, CountsNoResponseForAMemberThatOnlyApplies) {
+  Fill(0, 70'000);
+  Fill(0, 1, {.value = std::string(1'000'000, 'v')});
+  const auto fits = [&](const Command& command, int64_t limit = 32 << 20) {
+    return CheckApplyCost(*store_->view(), command, limit).ok();
+  };
+  EXPECT_FALSE(fits(DeleteOf(All())));
+  EXPECT_TRUE(fits(DeleteOf(All()), 1 << 30));
+  EXPECT_TRUE(fits(DeleteOf(Keys(0, 55'000), /*prev_kv=*/true)));
+  EXPECT_TRUE(fits(Repeated(RangeOf({KeyOf(0), ""}), 20)));
+  EXPECT_TRUE(fits(Repeated(PutRequest{.key = KeyOf(0), .prev_kv = true}, 20)));
+  EXPECT_FALSE(fits(Repeated(PutRequest{.key = KeyOf(0), .ignore_value = true}, 20)));
+  EXPECT_FALSE(fits(PutRequest{.key = KeyOf(0), .value = std::string(9 << 20, 'v')}));
 }
 
 TEST_F(RequestCostTest, FindsLongKeysAndLargeValuesBehindSmallOnes) {

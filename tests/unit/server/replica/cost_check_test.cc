@@ -15,6 +15,7 @@
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
+#include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -78,7 +79,12 @@ TEST(CostCheck, CountsAPlanUntilItIsDropped) {
   const std::string body = txn.SerializeAsString();
   const kv::auth::Caller caller = kv::auth::Caller::Cluster();
 
-  CostCheck check(*store, /*memory_limit_bytes=*/0);
+  const StandingClock clock;
+  storage::MemoryFileSystem files;
+  SnapshotMailbox mailbox;
+  const PeerMemory no_peers(
+      {1, 0, clock, files, "/d", [] { return std::make_shared<MemberList>(); }, mailbox});
+  CostCheck check(*store, /*memory_limit_bytes=*/0, no_peers);
   absl::StatusOr<Applied> response;
   const auto admit = [&] {
     LocalMember::ProposeDone done = [&](absl::StatusOr<Applied> got) { response = std::move(got); };
@@ -99,6 +105,40 @@ TEST(CostCheck, CountsAPlanUntilItIsDropped) {
   EXPECT_TRUE(admit() == nullptr);
   plan = nullptr;
   EXPECT_TRUE(admit() != nullptr);
+}
+
+TEST(CostCheck, AMemberThatIsBehindCountsTheKeysOfADeletionOnlyOnceItHasCaughtUp) {
+  VirtualCluster cluster(/*seed=*/1);
+  const size_t leader = cluster.RunUntilLeader(), behind = (leader + 1) % VirtualCluster::kMembers;
+  cluster.HangDisk(behind);  // it still reaches the leader, but applies nothing
+  cluster.Put(leader);
+  cluster.Run(3);
+  const int64_t revision = cluster.member(leader).store().view()->revision();
+  ASSERT_LT(cluster.member(behind).store().view()->revision(), revision);
+  etcdserverpb::DeleteRangeRequest all;
+  all.set_key(std::string(1, '\0'));
+  all.set_range_end(all.key());
+  absl::StatusOr<Applied> response;
+  cluster.member(behind).Propose(RequestKind::kDeleteRange, all.SerializeAsString(),
+                                 [&](absl::StatusOr<Applied> got) { response = std::move(got); });
+  cluster.Run(3);
+  EXPECT_EQ(cluster.member(leader).store().view()->revision(), revision);
+  cluster.FreeDisks();
+  cluster.Run(5);
+  EXPECT_EQ(response.value().revision, revision + 1);
+}
+
+TEST(MayDeleteMany, FindsRangesAtAnyDepthButNoSingleKey) {
+  etcdserverpb::TxnRequest txn;
+  txn.add_compare()->set_range_end("z");
+  txn.add_success()->mutable_request_delete_range()->set_prev_kv(true);
+  EXPECT_FALSE(MayDeleteMany(RequestKind::kTxn, txn.SerializeAsString()));
+  txn.add_failure()->mutable_request_delete_range()->set_range_end("z");
+  EXPECT_TRUE(MayDeleteMany(RequestKind::kTxn, txn.SerializeAsString()));
+  etcdserverpb::TxnRequest outer;
+  *outer.add_success()->mutable_request_txn() = txn;
+  EXPECT_TRUE(MayDeleteMany(RequestKind::kTxn, outer.SerializeAsString()));
+  EXPECT_TRUE(MayDeleteMany(RequestKind::kLeaseRevoke, ""));
 }
 
 TEST(ApplyBatch, EndsWhenItsChangesTakeMuchMemory) {

@@ -201,6 +201,8 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   std::vector<kv::Alarm> Alarms() const override { return alarms_; }
   bool DiskIsFull() const override { return short_of_room_; }
   bool QuotaKeepsAlarm() const override { return keeps_alarm_; }
+  void AddMemoryLimits(pintlepb::MemberStatus&) override {}
+  void NoteMemoryLimits(const pintlepb::MemberStatus&) override {}
   void Broadcast(const pintlepb::PeerRequest& request) override { sent_.push_back(request); }
   void ReportCorruption(const absl::Status& why) override {
     distrusted_ = std::string(why.message());
