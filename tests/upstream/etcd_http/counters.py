@@ -203,17 +203,20 @@ def compare(comparison, _, etcd_binary):
         def of_both(question):
             return list(pool.map(question, trios))
 
-        def compare_growth(what, action):
+        def compare_growth(what, action, skipped=""):
             ours, theirs = of_both(lambda trio: trio.growth(action))
             for role, name in ours:
-                comparison.same(f"counters {what}: {name} of the {role}", ours[role, name], theirs[role, name])
+                if name != skipped:
+                    comparison.same(f"counters {what}: {name} of the {role}", ours[role, name], theirs[role, name])
 
         of_both(Trio.wait_ready)
         for what, request in REQUESTS.items():
             compare_growth(what, lambda trio, request=request: trio.follower.gateway.request(*request))
         compare_growth("watch", lambda trio: open_watch(trio, stack))
-        for action in (put_watched, let_a_lease_expire, write_past_a_member, move_the_leader):
+        for action in (put_watched, let_a_lease_expire, write_past_a_member):
             compare_growth(action.__name__.replace("_", " "), action)
+        # These requests carry member IDs, whose lengths differ.
+        compare_growth("move the leader", move_the_leader, skipped="etcd_network_client_grpc_received_bytes_total")
         comparison.same("counters largest request", *of_both(bytes_beside_the_largest_put))
         ours, theirs = of_both(outage)
         for what in ours:
