@@ -22,7 +22,8 @@ FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cw
 # Commands under tests/ that are not tests.
 TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/lib/fetch-go",
          "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/lib/fetch-prometheus",
-         "tests/cost/api_cost.py", "tests/cost/cluster_cost.py", "tests/cost/watch_memory.py"}
+         "tests/cost/api_cost.py", "tests/cost/cluster_cost.py", "tests/cost/watch_memory.py",
+         "tests/upstream/patroni/fetch"}
 
 
 @functools.cache

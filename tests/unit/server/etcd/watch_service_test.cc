@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "kv/kept_revisions.h"
+#include "server/etcd/errors.h"
 #include "server/etcd/http/local_call.h"
 #include "tests/unit/server/etcd/harness.h"
 #include "tests/unit/watch/damaged_records.h"
