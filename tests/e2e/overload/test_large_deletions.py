@@ -20,6 +20,16 @@ def key(number):
     return encoded(f"k{number:07}")
 
 
+def long_key(number):
+    """A limit of 32 MiB is enough to delete 1,100 of these, and lets a lease have half as many."""
+    return encoded(f"k{number:07}".ljust(10_000))
+
+
+def put_hundred_long_keys(gateway, hundreds, lease):
+    gateway.must("kv/txn", {"success": [{"request_put": {"key": long_key(100 * hundreds + i), "lease": lease}}
+                                        for i in range(100)]})
+
+
 def peak_bytes(member):
     status = pathlib.Path(f"/proc/{member.process.pid()}/status").read_text()
     return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
@@ -49,16 +59,14 @@ class LargeDeletions(unittest.TestCase):
         self.assertLess(peak_bytes(member), MEMORY_LIMIT)
 
     def test_the_lowest_limit_counts_on_every_member_also_while_its_own_is_down(self):
-        cluster = EtcdCluster(temporary_directory(self.addCleanup), 3, extra=[f"--max-txn-ops={KEYS_PER_TXN}"])
+        cluster = EtcdCluster(temporary_directory(self.addCleanup), 3)
         self.addCleanup(cluster.stop)
         cluster.members[2].arguments.append(f"--memory-limit-bytes={32 << 20}")
         cluster.start()
         small = int(cluster.gateway(2).must("maintenance/status")["header"]["member_id"])
         lease = cluster.gateway().must("lease/grant", {"TTL": 3600})["ID"]
-        for first in range(0, 4 * KEYS_PER_TXN, KEYS_PER_TXN):
-            cluster.gateway().must("kv/txn", {"success": [
-                {"request_put": {"key": key(number), "lease": lease if first < 2 * KEYS_PER_TXN else 0}}
-                for number in range(first, first + KEYS_PER_TXN)]})
+        for hundreds in range(13):
+            put_hundred_long_keys(cluster.gateway(), hundreds, lease if hundreds < 6 else 0)
         cluster.kill(2)
         for i in (0, 1):
             cluster.members[i].stop()
@@ -68,7 +76,7 @@ class LargeDeletions(unittest.TestCase):
         everything = {"key": key(0), "range_end": key(KEYS)}
         for i in (0, 1):
             cluster.wait_ready(i)
-            for method, request in (("kv/deleterange", everything), ("kv/put", {"key": key(KEYS), "lease": lease}),
+            for method, request in (("kv/deleterange", everything), ("kv/put", {"key": long_key(KEYS), "lease": lease}),
                                     ("kv/txn", {"success": [{"request_delete_range": everything}]})):
                 status, error = cluster.gateway(i).request(method, request)
                 self.assertEqual(status, 429, error)
@@ -80,20 +88,19 @@ class LargeDeletions(unittest.TestCase):
     def test_a_lease_that_was_filled_under_a_higher_limit_expires_in_parts(self):
         member = Member(temporary_directory(self.addCleanup))
         self.addCleanup(member.stop)
-        member.start(f"--max-txn-ops={KEYS_PER_TXN}")
+        member.start()
         gateway = member.gateway
-        ttl_seconds = 5  # for each transaction, and for the restart
+        ttl_seconds = 5  # for one transaction
         lease = gateway.must("lease/grant", {"TTL": ttl_seconds})["ID"]
-        for first in range(0, 4 * KEYS_PER_TXN, KEYS_PER_TXN):
+        for hundreds in range(13):
             gateway.must("lease/keepalive", {"ID": lease})
-            gateway.must("kv/txn", {"success": [{"request_put": {"key": key(number), "lease": lease}}
-                                                for number in range(first, first + KEYS_PER_TXN)]})
-        before = int(gateway.must("kv/put", {"key": key(1)})["header"]["revision"])
+            put_hundred_long_keys(gateway, hundreds, lease)
+        before = int(gateway.must("kv/put", {"key": long_key(1)})["header"]["revision"])
         member.stop()
         member.start(f"--memory-limit-bytes={32 << 20}")
         wait_for("the expiry", lambda: not gateway.must("lease/leases").get("leases"))
         left = gateway.must("kv/range", {"key": key(0), "range_end": key(KEYS)})
-        self.assertEqual([pair["key"] for pair in left["kvs"]], [key(1)])
+        self.assertEqual([pair["key"] for pair in left["kvs"]], [long_key(1)])
         self.assertGreater(int(left["header"]["revision"]), before + 1)
 
     def test_many_sorted_ranges_in_a_write_keep_only_their_results(self):
