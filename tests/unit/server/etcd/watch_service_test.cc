@@ -323,6 +323,20 @@ TEST(WatchServiceTest, PeriodicProgress) {
   EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 }"));
 }
 
+TEST(WatchServiceTest, ProgressComesEveryTenSecondsWhileTheStoreCompactsEarly) {
+  Harness harness;
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" progress_notify: true })");
+  stream.Send(R"(create_request { key: "a" })");
+  harness.member.loop.Put("a", "0");
+  stream.Take();
+  for (const bool is_early : {false, true, true, false}) {
+    harness.member.is_compacting_early = is_early;
+    harness.executor.Advance(absl::Seconds(is_early ? 10 : 60));
+    EXPECT_THAT(stream.Take(), SizeIs(is_early ? 1 : 0));
+  }
+}
+
 // The parameter: whether the watches accept fragments.
 class LargeDeletionTest : public ::testing::TestWithParam<bool> {
  protected:
