@@ -20,15 +20,16 @@
 #include "server/cli/upgrade/store_probe.h"
 #include "server/cli/upgrade/workload_check.h"
 #include "server/config/api_urls.h"
+#include "server/keyring/hidden_tokens.h"
 
 namespace pintle::server::cli {
 namespace {
 
 void PrintUpgradeFinding(const char* label, const absl::Status& finding) {
-  const std::string advice = base::AdviceOf(finding);
-  Report()["findings"].push_back(
-      {{"level", label}, {"text", std::string(finding.message())}, {"advice", advice}});
-  Say(absl::StrCat(label, ": ", finding.message()));
+  const std::string text = keyring::WithoutJoinTokens(std::string(finding.message()));
+  const std::string advice = keyring::WithoutJoinTokens(base::AdviceOf(finding));
+  Report()["findings"].push_back({{"level", label}, {"text", text}, {"advice", advice}});
+  Say(absl::StrCat(label, ": ", text));
   if (!advice.empty()) Say("  " + advice);
 }
 

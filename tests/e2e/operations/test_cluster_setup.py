@@ -244,6 +244,7 @@ class ClusterSetup(HostsTest):
         own = f"--config-file={m1.config}"
         for text in (token, token[:-1]):
             for arguments in ([text], ["--token", text], [f"--quota-backend-bytes={text}"], [f"--config-file={text}"],
+                              ["upgrade", "check", "--", f"--listen-client-urls={text}"],
                               ["token", text], ["token", "create", text, "--json"], ["token", "create", f"--token-file={text}"],
                               ["cluster", "join", m2.address, text, own], ["cluster", "join", f"-t{text}"],
                               ["cluster", "create", f"--tls-san={text}", own], ["cluster", "create", f"--role={text}"]):
