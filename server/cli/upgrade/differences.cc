@@ -12,6 +12,7 @@
 #include "net/tls/own_issuer.h"
 #include "object/yaml.h"
 #include "re2/re2.h"
+#include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/bucket/mount_guard.h"
 #include "server/cli/core/plan.h"
@@ -19,6 +20,7 @@
 #include "server/config/api_urls.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/replica/space_report.h"
+#include "server/storage/log/log_place.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -183,6 +185,29 @@ absl::Status FindRootAboveIssuer(const Installation& member) {
                   "reissue the client certificates that come from another issuer");
 }
 
+absl::Status FindTimerWithUrl(const Installation& member) {
+  static const LazyRE2 kUrl = {R"((?m)^\s*PINTLE_BACKUP_DIR=.*:/)"};
+  if (member.config_file.empty()) return absl::OkStatus();
+  const std::string path = storage::ParentOf(member.config_file) + "/backup.env";
+  if (!RE2::PartialMatch(base::ReadTextFile(path).value_or(""), *kUrl)) return absl::OkStatus();
+  return Obstacle(
+      path + ": PINTLE_BACKUP_DIR was taken for a local directory, and is now a URL",
+      "add the bucket's credentials to that file, and delete /s3: after the next backup");
+}
+
+absl::Status FindProfileEndpointForSts(const Installation& member) {
+  const std::vector<std::string>& variables = member.launch.environment;
+  if (!member.config.archive.url.starts_with("s3://") ||
+      !archive::FirstVariableIn(variables, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}).empty())
+    return absl::OkStatus();
+  const auto profile = archive::AwsProfile::Read(member.config.archive.credentials_file, variables);
+  if (!profile.ok() || profile->HasKey() || !profile->HasWebIdentity() ||
+      profile->Get("endpoint_url").empty() || !profile->Get("sts.endpoint_url").empty())
+    return absl::OkStatus();
+  return Obstacle("the endpoint_url of the archive's AWS profile now applies to STS too",
+                  "set AWS_ENDPOINT_URL_STS, or move that endpoint into the archive's URL");
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -199,6 +224,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindPaddedTokenFields},
     {{1, 4, 0}, FindAnonymousClients},
     {{1, 4, 0}, FindRootAboveIssuer, /*is_harmless=*/true},
+    {{1, 4, 0}, FindTimerWithUrl, /*is_harmless=*/true},
+    {{1, 4, 0}, FindProfileEndpointForSts},
 };
 
 }  // namespace

@@ -103,6 +103,16 @@ class UpgradeCheckTest(unittest.TestCase):
         self.assert_findings(self.check(1, "--from=1.3.0", "--", "--api-listen-url=http://127.0.0.1:6443",
                                         "--api-anonymous-auth=false"), "changed", "rejects every request")
 
+    def test_a_timer_with_a_url_and_a_profile_with_an_endpoint(self):
+        flags = ("--config-file=pintle.yaml", "--from=1.3.0")
+        (self.directory / "backup.env").write_text("PINTLE_BACKUP_KEEP=2\nPINTLE_BACKUP_DIR=s3://b/daily\n")
+        self.assertIn("is now a URL", self.check(0, *flags))
+        (self.directory / "token").write_text("token")
+        (self.directory / "aws").write_text(f"[default]\nrole_arn = arn:x\nweb_identity_token_file = {self.directory}/token\n"
+                                            "endpoint_url = http://127.0.0.1:1\n")
+        self.configure("archive: s3://b", "archive-credentials-file: aws")
+        self.assert_findings(self.check(1, *flags), "changed", "applies to STS")
+
     def test_discovery_on_a_member_without_data(self):
         self.assert_findings(self.check(1, "--", "--discovery-token=t"), "rejected", "discovery is unimplemented")
 
