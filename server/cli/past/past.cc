@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
-#include "base/go_duration.h"
+#include "base/human_units.h"
 #include "base/mutex.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
@@ -42,16 +42,6 @@ std::optional<absl::Time> ParseZonedTime(const std::string& text) {
   // Go, and so `helm list`, adds the zone's name.
   if (absl::ParseTime(kWithOffset, text.substr(0, text.rfind(' ')), &time, nullptr)) return time;
   return std::nullopt;
-}
-
-// Go's durations, and days before them as kubectl prints them: "2d3h".
-std::optional<absl::Duration> ParseAgeWithDays(const std::string& text) {
-  const size_t unit = text.find_first_not_of("0123456789.");
-  if (unit == std::string::npos || text[unit] != 'd') return base::ParseGoDuration(text);
-  const auto days = base::ParseGoDuration(text.substr(0, unit) + "h");
-  const auto rest = base::ParseGoDuration("0s" + text.substr(unit + 1));
-  if (!days || !rest) return std::nullopt;
-  return *days * 24 + *rest;
 }
 
 }  // namespace
@@ -89,7 +79,8 @@ absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now)
     return archive::When{.revision = revision};
   if (const std::optional<absl::Time> time = ParseZonedTime(text))
     return archive::When{.time = time, .now = now};
-  if (const std::optional<absl::Duration> age = ParseAgeWithDays(text); age > absl::ZeroDuration())
+  if (const std::optional<absl::Duration> age = base::ParseDurationWithDays(text);
+      age > absl::ZeroDuration())
     return archive::When{.time = now - *age, .now = now};
   return base::WithAdvice(
       absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not a time or a revision")),
