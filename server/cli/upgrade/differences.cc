@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -18,6 +19,9 @@
 #include "server/cli/core/plan.h"
 #include "server/cli/upgrade/store_probe.h"
 #include "server/config/api_urls.h"
+#include "server/config/doubts.h"
+#include "server/config/flag_setters.h"
+#include "server/keyring/member_certificates.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/replica/space_report.h"
 #include "server/storage/log/log_place.h"
@@ -208,6 +212,49 @@ absl::Status FindProfileEndpointForSts(const Installation& member) {
                   "set AWS_ENDPOINT_URL_STS, or move that endpoint into the archive's URL");
 }
 
+std::string GivenValue(const Installation& member, const std::string& flag) {
+  const auto found = member.config.given.find(flag);
+  return found == member.config.given.end() ? "" : found->second;
+}
+
+absl::Status FindArchiveNamedOff(const Installation& member) {
+  const std::string given = GivenValue(member, "archive");
+  const std::string word = absl::AsciiStrToLower(given);
+  const bool was_off =
+      given == "none" || word == "false" || word == "no" || word == "off" || word == "0";
+  if (was_off || !MeansNoArchive(given)) return absl::OkStatus();
+  return Obstacle(
+      absl::StrCat("the archive \"", given, "\" was a directory, and now means no archive"),
+      absl::StrCat("write none, and delete that directory; or write ./", given, " to keep it"));
+}
+
+absl::Status FindFrontProxySettings(const Installation& member) {
+  const ApiConfig& api = member.config.api;
+  const bool has_own_ca = api.proxy_client_cert_file.empty();
+  const bool has_own_names = keyring::IsMemberCertificate(api.proxy_client_cert_file) &&
+                             api.given_flags.contains("requestheader-allowed-names") &&
+                             !api.given_flags.contains("proxy-client-cert-file");
+  if (member.config.keyring.empty() || member.config.api_listen_urls.empty() ||
+      !(has_own_ca || has_own_names))
+    return absl::OkStatus();
+  return Obstacle(
+      "--keyring no longer overrides requestheader-client-ca-file and requestheader-allowed-names, "
+      "so the front proxies that they name can now act for any user",
+      "remove them, or also set --api-proxy-client-cert-file and its key");
+}
+
+absl::Status FindKubeletAddressTypes(const Installation& member) {
+  const ApiConfig& api = member.config.api;
+  const std::string given = GivenValue(member, "api-kubelet-preferred-address-types");
+  if (api.flags_from.empty() || given.empty() ||
+      api.kubelet_preferred_address_types != SplitList(given))
+    return absl::OkStatus();
+  return Obstacle(
+      "--api-kubelet-preferred-address-types had no effect beside --api-flags-from, and now "
+      "applies",
+      "remove it, or move it into kube-apiserver's flags");
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -222,6 +269,9 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
     {{1, 3, 0}, FindPaddedTokenFields},
+    {{1, 4, 0}, FindArchiveNamedOff},
+    {{1, 4, 0}, FindFrontProxySettings},
+    {{1, 4, 0}, FindKubeletAddressTypes},
     {{1, 4, 0}, FindAnonymousClients},
     {{1, 4, 0}, FindRootAboveIssuer, /*is_harmless=*/true},
     {{1, 4, 0}, FindTimerWithUrl, /*is_harmless=*/true},

@@ -133,6 +133,15 @@ class UpgradeCheckTest(unittest.TestCase):
             self.configure(line)
             self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "rejected", error)
 
+    def test_values_that_were_misread(self):
+        flags = "--config-file=pintle.yaml", "--from=1.3.0", "--skip-workloads"
+        self.configure("api-event-ttl: 86400", "api-audit-log-path: None", "api-audiences: a b")
+        self.assert_findings(self.check(1, *flags), "rejected", "api-event-ttl", "api-audit-log-path", "api-audiences")
+        self.configure("archive: None", "api-requestheader-client-ca-file: client-ca.crt")
+        self.assert_findings(self.check(1, *flags), "changed", "was a directory", "requestheader-client-ca-file")
+        self.configure("archive: off")
+        self.check(0, *flags)
+
     def test_more_urls_than_the_member_list_holds(self):
         urls = [f"https://127.0.0.1:{port}" for port in range(3000, 3065)]
         self.configure("advertise-client-urls: " + ",".join(urls[:64]))
