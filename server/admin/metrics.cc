@@ -107,7 +107,7 @@ void AddServer(Page& page, const MetricsSources& sources) {
                "Number of linearizable reads that timed out.",
                static_cast<double>(counters.reads_failed.Get()));
   page.Counter("etcd_server_read_indexes_failed_total",
-               "Number of read index requests that were dropped, as at a leader change.",
+               "Number of leader changes during which linearizable reads waited.",
                static_cast<double>(counters.reads_repeated.Get()));
   page.Counter("etcd_server_learner_promote_successes",
                "Number of successful learner promotions requested through this member.",

@@ -206,6 +206,9 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
       deps_.store.ApplyInBatch(proposal.caller, *command, events_, responds ? &unread : nullptr);
   if (result.ok()) {
     deps_.counters.Count(*command, *result, events_.size() - earlier_events, responds);
+    if (responds && proposal.kind == RequestKind::kLeaseRevoke &&
+        proposal.caller.origin == kv::auth::Caller::Origin::kCluster)
+      deps_.counters.leases_expired.Add();
   } else if (kv::ApplyMustWait(result.status())) {
     // If the cause is wrong content, this reports it.
     if (pace == Pace::kAll) view()->CheckNeededValues(*command, UINT64_MAX).IgnoreError();

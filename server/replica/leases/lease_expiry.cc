@@ -58,7 +58,6 @@ void LeaseExpiry::Tick(Replica& replica) {
 
 bool LeaseExpiry::Revoke(raft::RawNode& node, kv::LeaseId id) {
   if (!deps_.cost_check.Fits(kv::LeaseRevokeRequest{.id = id})) return false;
-  deps_.counters.leases_expired.Add();
   etcdserverpb::LeaseRevokeRequest request;
   request.set_id(id.value());
   // If this is rejected or lost, the lessor returns the lease again.

@@ -442,10 +442,7 @@ void Driver::Dispatch(Work work) {
   for (raft::Message& message : work.snapshot_messages) TakeSnapshotMessage(std::move(message));
   for (const raft::MemberId peer : work.peers_need_snapshot) OfferSnapshot(peer);
   AnswerConfirmed(work.read_states);
-  for (const raft::ReadId id : work.dropped_reads) {
-    deps_.counters.reads_repeated.Add();
-    deps_.reads.Dropped(id);
-  }
+  for (const raft::ReadId id : work.dropped_reads) deps_.reads.Dropped(id);
 }
 
 void Driver::OfferSnapshot(raft::MemberId follower) {
@@ -471,6 +468,7 @@ void Driver::OnSoftState(const raft::SoftState& state) {
   if (state.leader != soft_state_.leader) {
     if (state.leader != raft::kNoMember) {
       ++status_.leader_changes;
+      if (deps_.reads.size() > 0) deps_.counters.reads_repeated.Add();
       led_since_ = deps_.clock.Now();
     }
     const std::string change = state.leader == raft::kNoMember
