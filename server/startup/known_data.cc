@@ -8,10 +8,10 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
-#include "object/yaml.h"
 #include "server/startup/proc.h"
 #include "server/storage/layout.h"
 
@@ -75,9 +75,12 @@ absl::Status CheckBitnamiVolume(storage::FileSystem& files, const Config& config
                        "Run the member as the owner of that directory, or unmount it.");
 }
 
+// Each setting has a colon after its key.
 bool HasNoSettings(const std::string& path) {
-  const absl::StatusOr<YamlStream> file = ReadYaml(base::ReadTextFile(path).value_or(""));
-  return file.ok() && file->FirstDocument().entries().empty();
+  const std::vector<std::string> lines =
+      absl::StrSplit(base::ReadTextFile(path).value_or(""), '\n');
+  return std::ranges::none_of(
+      lines, [](const std::string& line) { return line.find(':') < line.find('#'); });
 }
 
 // Several members may share any other working directory, each in its <name>.etcd, as in etcd.

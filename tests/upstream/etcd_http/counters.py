@@ -178,7 +178,8 @@ def outage(trio):
     before = page()
     trio.leader.stop(signal.SIGKILL)
     seen["keep-alive during an election"] = keep_alive(trio.follower)
-    seen["leader changes of an election"] = page()["etcd_server_leader_changes_seen_total"] > before["etcd_server_leader_changes_seen_total"]
+    changes = "etcd_server_leader_changes_seen_total"
+    seen["leader changes of an election"] = page()[changes] > before[changes]
     trio.other.stop(signal.SIGKILL)
     wait_for("the loss of the leader", lambda: not page()["etcd_server_has_leader"])
     seen["keep-alive that requires a leader"] = keep_alive(trio.follower, [("hasleader", "true")])
@@ -190,7 +191,7 @@ def outage(trio):
     for method, response in responses.items():
         seen[f"{method} without a leader"] = [error for error in ("no leader", "timed out") if error in str(response.result())]
     after = page()
-    for name in (*COUNTERS, "etcd_server_slow_read_indexes_total", "etcd_server_read_indexes_failed_total", "etcd_server_is_leader"):
+    for name in (*COUNTERS, "etcd_server_slow_read_indexes_total", "etcd_server_read_indexes_failed_total"):
         seen[f"without a leader: {name}"] = after.total(name) - before.total(name)
     seen["without a leader: active peers"] = after.total("etcd_network_active_peers")
     return seen

@@ -13,7 +13,8 @@ INTERVAL = 1  # of silence before the server's ping; grpc-go's minimum
 TIMEOUT = 3  # for the response to it
 SILENCE = 2 * (INTERVAL + TIMEOUT)  # a server that has not ended a silent connection by then never will
 PINGS = 5  # the fourth is the third strike
-FLAGS = [f"--grpc-keepalive-min-time={MIN_TIME}s", f"--grpc-keepalive-interval={INTERVAL}s", f"--grpc-keepalive-timeout={TIMEOUT}s"]
+FLAGS = [f"--grpc-keepalive-min-time={MIN_TIME}s", f"--grpc-keepalive-interval={INTERVAL}s",
+         f"--grpc-keepalive-timeout={TIMEOUT}s"]
 OUR_PING = bytes(8)
 
 
@@ -38,7 +39,8 @@ def pings(pause, has_stream=False, has_calls=False):
     def outcome(side):
         with connect(side) as connection:
             if has_stream:
-                connection.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, http2.head("/etcdserverpb.Lease/LeaseKeepAlive")))
+                head = http2.head("/etcdserverpb.Lease/LeaseKeepAlive")
+                connection.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, head))
             for number in range(PINGS):
                 if has_calls:
                     connection.call(3 + 2 * number, "/etcdserverpb.Maintenance/Status", b"")
@@ -86,7 +88,8 @@ def compare(comparison, _, etcd_binary):
         for scheme in ("http", "https"):
             flags = [*FLAGS, "--auto-tls"] if scheme == "https" else FLAGS
             for name, separate_http in ((scheme, False), (f"{scheme} for gRPC alone", True)):
-                ports[name] = stack.enter_context(Pair(etcd_binary, flags, ready=Side.is_healthy, scheme=scheme, separate_http=separate_http))
+                ports[name] = stack.enter_context(
+                    Pair(etcd_binary, flags, ready=Side.is_healthy, scheme=scheme, separate_http=separate_http))
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(2 * len(ports) * len(CLIENTS)))
         outcomes = {f"pings {port}: {name}": [pool.submit(client, side) for side in pair.sides]
                     for port, pair in ports.items() for name, client in CLIENTS.items()}
