@@ -110,22 +110,22 @@ TEST(CostCheck, CountsAPlanUntilItIsDropped) {
 TEST(CostCheck, AMemberThatIsBehindCountsTheKeysOfADeletionOnlyOnceItHasCaughtUp) {
   VirtualCluster cluster(/*seed=*/1);
   const size_t leader = cluster.RunUntilLeader(), behind = (leader + 1) % VirtualCluster::kMembers;
-  cluster.HangDisk(behind);  // it still reaches the leader, but applies nothing
+  cluster.CutOff(behind);
   cluster.Put(leader);
   cluster.Run(3);
   const int64_t revision = cluster.member(leader).store().view()->revision();
   ASSERT_LT(cluster.member(behind).store().view()->revision(), revision);
+  cluster.Heal();
   etcdserverpb::DeleteRangeRequest all;
   all.set_key(std::string(1, '\0'));
   all.set_range_end(all.key());
   absl::StatusOr<Applied> response;
   cluster.member(behind).Propose(RequestKind::kDeleteRange, all.SerializeAsString(),
                                  [&](absl::StatusOr<Applied> got) { response = std::move(got); });
-  cluster.Run(3);
-  EXPECT_EQ(cluster.member(leader).store().view()->revision(), revision);
-  cluster.FreeDisks();
-  cluster.Run(5);
-  EXPECT_EQ(response.value().revision, revision + 1);
+  const size_t later_put = cluster.Put(behind);  // it does not wait, and so comes first
+  cluster.Run(10);
+  EXPECT_EQ(cluster.writes()[later_put].revision, revision + 1);
+  EXPECT_EQ(response.value().revision, revision + 2);
 }
 
 TEST(MayDeleteMany, FindsRangesAtAnyDepthButNoSingleKey) {
