@@ -255,6 +255,14 @@ absl::Status FindKubeletAddressTypes(const Installation& member) {
       "remove it, or move it into kube-apiserver's flags");
 }
 
+absl::Status FindPrefixBudgets(const Installation& member) {
+  if (member.config.prefix_budgets.empty()) return absl::OkStatus();
+  return Obstacle(
+      "the error for a prefix's budget now names the prefix, so Go clients no longer get "
+      "rpctypes.ErrNoSpace for it",
+      "match the code ResourceExhausted and the text \"database space exceeded\"");
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -273,6 +281,7 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 4, 0}, FindFrontProxySettings},
     {{1, 4, 0}, FindKubeletAddressTypes},
     {{1, 4, 0}, FindAnonymousClients},
+    {{1, 4, 0}, FindPrefixBudgets, /*is_harmless=*/true},
     {{1, 4, 0}, FindRootAboveIssuer, /*is_harmless=*/true},
     {{1, 4, 0}, FindTimerWithUrl, /*is_harmless=*/true},
     {{1, 4, 0}, FindProfileEndpointForSts},
