@@ -24,6 +24,7 @@
 #include "server/keyring/member_certificates.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/replica/space_report.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 
 namespace pintle::server::cli {
@@ -263,6 +264,24 @@ absl::Status FindPrefixBudgets(const Installation& member) {
       "match the code ResourceExhausted and the text \"database space exceeded\"");
 }
 
+absl::Status FindArchiveWithoutKeyring(const Installation& member) {
+  if (!member.config.archive.is_enabled() || !member.config.keyring.empty())
+    return absl::OkStatus();
+  return Obstacle(
+      "with an empty data directory, this member now waits if its archive holds the cluster or "
+      "cannot be read",
+      "to start an empty cluster on purpose, change initial-cluster-token");
+}
+
+absl::Status FindWalInEtcdFiles(const Installation& member) {
+  const storage::Place given{member.config.data_dir, member.config.wal_dir};
+  const storage::Layout layout = storage::Locate(*storage::MakePosixFileSystem(), given);
+  if (layout.kind != storage::DataKind::kMigrated || !storage::IsWalInEtcdFiles(given))
+    return absl::OkStatus();
+  return Obstacle("the WAL moves out of etcd's member directory, to " + layout.own.data_dir,
+                  "if you go back to release 1.3.0 afterwards, remove --wal-dir");
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -277,6 +296,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
     {{1, 3, 0}, FindPaddedTokenFields},
+    {{1, 4, 0}, FindArchiveWithoutKeyring, /*is_harmless=*/true},
+    {{1, 4, 0}, FindWalInEtcdFiles, /*is_harmless=*/true},
     {{1, 4, 0}, FindArchiveNamedOff},
     {{1, 4, 0}, FindFrontProxySettings},
     {{1, 4, 0}, FindKubeletAddressTypes},

@@ -176,6 +176,13 @@ class UpgradeCheckTest(unittest.TestCase):
         note.write_text(f"{point}/archive\n{point}\n")
         self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "missing mount")
 
+    def test_an_archive_without_a_keyring_and_a_wal_among_etcds_files(self):
+        flags = ["--", "--data-dir=migrated", "--wal-dir=migrated/member/wal"]
+        self.assertIn("this member now waits", self.check(0, *flags, "--archive=archive"))
+        self.assertNotIn("the WAL moves", self.check(0, *flags))
+        (self.directory / "migrated/pintle/member").mkdir(parents=True)
+        self.assertIn("the WAL moves", self.check(0, *flags))
+
     def test_settings_that_would_leave_a_new_member_alone(self):
         pintle("certs", "a=127.0.0.1", "b=127.0.0.2", cwd=self.directory)
         flags = ["--", "--keyring=a.keyring", "--data-dir=data"]
