@@ -5,10 +5,13 @@ import os
 import random
 import signal
 import subprocess
+import time
+from pathlib import Path
 
-from tests.e2e.faults.fault_cluster import FaultTest
+from tests.e2e.faults.fault_cluster import CHECK, FaultTest
 from tests.lib.deadline import DEADLINE, wait_for
-from tests.lib.processes import main
+from tests.lib.etcd import encoded
+from tests.lib.processes import main, run
 
 # A stop takes at most 1.5 s. One that waited for its clients would take the request timeout of 7 s, or forever.
 STOP_SECONDS = 6
@@ -49,16 +52,21 @@ class ProcessFaultTest(FaultTest):
         load.finish()
 
     def test_a_member_that_is_behind_shows_old_values_under_the_old_term(self):
-        load = self.start_load(clients=12)
         leader = self.cluster.leader()
         behind, successor = (leader + 1) % 3, (leader + 2) % 3
+        self.cluster.gateway(behind).get("k")  # it serves
         self.cluster.members[behind].pause()
-        for i in range(40):
-            self.cluster.gateway(leader).put(f"large/{i}", os.urandom(500_000))
+        headers = [self.cluster.gateway(leader).put(f"large/{i}", os.urandom(700_000))["header"] for i in range(40)]
+        last = headers[-1]["revision"]
         self.cluster.gateway(leader).must("maintenance/transfer-leadership", {"targetID": self.member_id(successor)})
         self.cluster.members[behind].send(signal.SIGCONT)
-        load.more(100)
-        load.finish()
+        deadline = time.monotonic() + DEADLINE
+        while len(headers) == 40 or headers[-1]["revision"] != last:  # without a pause, since it catches up quickly
+            self.assertLess(time.monotonic(), deadline)
+            headers.append(self.cluster.gateway(behind).must("kv/range", {"key": encoded("k"), "serializable": True})["header"])
+        history = Path(self.folder, "headers.history")
+        history.write_text("".join(f"header 0 0 serializable {each['revision']} {each['raft_term']}\n" for each in headers))
+        run(CHECK, history)
 
 
 class StopTest(FaultTest):
