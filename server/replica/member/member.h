@@ -111,7 +111,7 @@ class Member final : public LocalMember {
                   ProposeDone done) override;
   void ProposeEncrypted(std::string_view txn, bool is_terminating, ProposeDone done) override;
   void SetApiCompacts(bool compacts) override { early_compactor_.SetApiCompacts(compacts); }
-  bool compacts_early() const { return early_compactor_.compacts_early(); }
+  bool compacts_early() const override { return early_compactor_.compacts_early(); }
   absl::Status CheckRoom(RequestKind kind, std::string_view body) override;
   bool auth_enabled() const override { return store_.auth_enabled(); }
   std::optional<std::string> UserOfToken(std::string_view token) override;
