@@ -108,6 +108,11 @@ class Diagnosis(ClusterTest):
         self.cluster.kubectl("replace", "-f", "-", stdin=self.cluster.kubectl("get", "configmaps", "-A", "-o", "json").stdout)
         self.wait_until_healthy()
 
+        # A member stores this while identity is its first provider. The older Secrets are encrypted.
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "later", "namespace": "default"}}
+        self.cluster.gateway().put("/registry/secrets/default/later", json.dumps(secret))
+        self.all_report("warning", "encryption", "^objects in /registry/secrets/ are still stored in plaintext")
+
 
 if __name__ == "__main__":
     main()

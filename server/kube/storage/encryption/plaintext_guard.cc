@@ -33,6 +33,7 @@ std::set<std::string> DrawSample(const std::vector<kv::EncodedKeyValue>& encoded
 struct DecryptionSample {
   size_t keys = 0;  // from which the sample was drawn
   size_t unreadable = 0;
+  bool has_plaintext = false;
 };
 
 // Reads 16 values at most: the newest among the first `max_keys`, and some spread over them.
@@ -61,16 +62,19 @@ absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std:
         keys == nullptr ? absl::OkStatus() : keys->Open(pair.value, pair.key).status();
     if (keys == nullptr ? IsSealed(pair.value) : !opened.ok() && !IsSeedPending(opened))
       ++sample.unreadable;
+    if (!IsSealed(pair.value)) sample.has_plaintext = true;
   }
   return sample;
 }
 
-// Every write since encryption began is encrypted, so the oldest object tells whether all are.
-absl::StatusOr<bool> HasObjectFromBeforeEncryption(const kv::ReadView& view,
-                                                   std::string_view prefix,
-                                                   const EncryptionRules* rules) {
+// If encryption has been on ever since it began, the oldest object tells whether all are encrypted.
+// If it was off for a while in between, only the sample can tell.
+absl::StatusOr<bool> HasUnencryptedObject(const kv::ReadView& view, std::string_view prefix,
+                                          const EncryptionRules* rules,
+                                          const DecryptionSample& sample) {
   const ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(prefix);
   if (keys == nullptr || keys->KeyIds().front() == "identity") return false;
+  if (sample.has_plaintext) return true;
   std::string end(prefix);
   ++end.back();
   const absl::StatusOr<kv::RangeResult> oldest = view.Range({.range = {std::string(prefix), end},
@@ -112,7 +116,7 @@ absl::StatusOr<EncryptionFindings> ExamineEncryption(const kv::ReadView& view,
         SampleDecryption(view, prefix, rules, prefix == kSecretsPrefix ? kMaxSampledKeys : 2));
     if (sample.unreadable > 0) found.unreadable.emplace_back(prefix);
     PINTLE_ASSIGN_OR_RETURN(const bool has_plaintext,
-                            HasObjectFromBeforeEncryption(view, prefix, rules));
+                            HasUnencryptedObject(view, prefix, rules, sample));
     if (has_plaintext) found.plaintext.emplace_back(prefix);
   }
   return found;
