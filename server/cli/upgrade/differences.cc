@@ -187,7 +187,8 @@ absl::Status FindRootAboveIssuer(const Installation& member) {
     return absl::OkStatus();
   return Obstacle("with tls.issuerRef, the chart now trusts only that issuer, and not all of " +
                       tls.trusted_ca_file,
-                  "reissue the client certificates that come from another issuer");
+                  "reissue the client certificates that come from another issuer, and let the "
+                  "issuer keep its key (docs/reference/access.md)");
 }
 
 absl::Status FindTimerWithUrl(const Installation& member) {
