@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -26,18 +27,35 @@ absl::StatusOr<std::unique_ptr<Past>> OpenArchiveOnly(const PastSource& source) 
   return absl::InvalidArgumentError(source.from + " is a backup file, not an archive");
 }
 
+std::string WithoutSlashesAfterPrefix(std::string url) {
+  for (size_t end = std::min(url.find('?'), url.size()); end > 0 && url[end - 1] == '/';)
+    url.erase(--end, 1);
+  return url;
+}
+
+bool NameOneArchive(const std::string& a, const std::string& b) {
+  const std::optional<std::string> first = archive::DirectoryOf(a);
+  const std::optional<std::string> second = archive::DirectoryOf(b);
+  return WithoutSlashesAfterPrefix(a) == WithoutSlashesAfterPrefix(b) ||
+         (first && second && IsSameFile(*first, *second));
+}
+
 // Null: nothing says that a running cluster writes this archive.
 absl::StatusOr<std::shared_ptr<Client>> ConnectToWriterOfArchive(
     const PastOptions& past, std::optional<Installation> member) {
-  if (member && !past.context.member.names_one()) {
-    const std::string& own = member->config.archive.url;
-    const std::optional<std::string> directory = archive::DirectoryOf(past.source.from);
-    if (own != past.source.from && !(directory && IsSameFile(*directory, own))) member.reset();
-  }
-  // Whatever listens on a stopped member's port is another cluster.
   const bool is_members =
       past.context.endpoint.empty() &&
       (past.context.member.names_one() || VariableOrEmpty("ETCDCTL_ENDPOINTS").empty());
+  if (member && !past.context.member.names_one() &&
+      !NameOneArchive(member->config.archive.url, past.source.from)) {
+    member.reset();
+    if (is_members) {
+      Warn(
+          "this machine's member names another archive, so this one is not compared with a "
+          "running cluster. To compare it, name a member, or set ETCDCTL_ENDPOINTS.");
+    }
+  }
+  // Whatever listens on a stopped member's port is another cluster.
   if (member && is_members && IdentityOf(member->config) && CheckStopped(member->config).ok()) {
     return Obstacle(absl::StrCat("the member in ", member->config.data_dir, " is not running"),
                     "To verify without the cluster, add --offline.");

@@ -261,9 +261,19 @@ class PlacesTest(unittest.TestCase):
         config.write_text("".join(f"{flag[2:].replace('=', ': ', 1)}\n" for flag in other.process.arguments[1:]))
         env = {**self.env, "ETCD_CONFIG_FILE": str(config)}  # as if it were the package's member
         verify = ("archive", "verify", f"--from={self.folder}/archive")
-        self.assertIn("equal those of the archive's files", pintle(*verify, env=env).stdout)
+        verified = pintle(*verify, env=env)
+        self.assertIn("equal those of the archive's files", verified.stdout)
+        self.assertIn("not compared with a running cluster", verified.stderr)
         stopped = pintle(*verify, "--", *self.member.command(f"--listen-client-urls={other.client_url}")[1:], check=False)
         self.assertIn("is not running", stopped.stderr)
+
+    def test_verify_knows_the_members_archive_with_a_final_slash(self):
+        self.member.start(f"--archive={self.s3.url}", env=self.env)
+        self.wait_archived()
+        config = Path(self.folder, "own.yaml")
+        config.write_text("".join(f"{flag[2:].replace('=', ': ', 1)}\n" for flag in self.member.process.arguments[1:]))
+        verified = pintle("archive", "verify", f"--from={self.url('')}", env={**self.env, "ETCD_CONFIG_FILE": str(config)})
+        self.assertIn("equal those of the running cluster", verified.stdout)
 
     def test_a_learner_deletes_nothing_and_sends_no_receipt(self):
         learner = Member(self.folder, "learner")
