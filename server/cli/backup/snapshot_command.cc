@@ -100,6 +100,11 @@ absl::StatusOr<SaveOptions> SaveOptionsFor(const PastOptions& past, const Backup
     options.member = std::move(member);
   }
   PINTLE_ASSIGN_OR_RETURN(options.keys, archive::Keys::Read(key_file));
+  // The chart's variable may name a keyring without such a key, but the flag asks for encryption.
+  if (!past.source.key_file.empty() && options.keys.all.empty()) {
+    return Obstacle(key_file + " has no key for an archive, so the backup would not be encrypted",
+                    "Name a file with a key, as `openssl rand -base64 32` prints it.");
+  }
   return options;
 }
 

@@ -189,6 +189,17 @@ class PlacesTest(unittest.TestCase):
         self.assertEqual(set(self.s3.files), {"named.db", f"daily/{newest}"})
         self.assertEqual([name for name, content in self.s3.files.items() if b"open-sesame" in content], [])
 
+    def test_a_keyring_without_an_archive_key_is_no_key_file(self):
+        self.member.start()
+        keyring = Path(self.folder, "old.keyring")
+        keyring.write_text('{"pintle-keyring": 2}\n')
+        for place in ("x.db", self.url("x.db")):
+            self.assertIn("would not be encrypted", self.save(place, f"--archive-key-file={keyring}", check=False).stderr)
+        self.assertEqual((self.s3.files, Path(self.folder, "x.db").exists()), ({}, False))
+        self.env["PINTLE_ARCHIVE_KEY_FILE"] = str(keyring)  # as in a chart that was upgraded
+        self.save(self.url("x.db"))
+        self.assert_is_backup(self.s3.files["x.db"])
+
     def test_every_reader_takes_an_encrypted_backup(self):
         def read(*words, **options):
             return pintle(*words, env=self.env, cwd=self.folder, **options)
