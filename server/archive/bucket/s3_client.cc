@@ -38,14 +38,18 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
                          (failure->rejects_credentials && !std::exchange(has_renewed, true));
     if (differs && ++corrections <= kMaxCorrections) continue;
 
-    const absl::Duration retry_time = RetryTime(*failure);
-    if (retry_time == absl::ZeroDuration()) return absl::UnavailableError(error);
+    const absl::Duration usual_time = RetryTime(*failure);
+    if (usual_time == absl::ZeroDuration()) return absl::UnavailableError(error);
+    // A server may ask for one long pause, or for many short ones.
+    const absl::Duration retry_time = failure->retry_after > absl::ZeroDuration()
+                                          ? std::max(usual_time, location_.max_retry_after)
+                                          : usual_time;
     if (!outage_start) outage_start = NoteOutage();
     const absl::Duration left = *outage_start + retry_time - base::MonotonicNow();
     if (left <= absl::ZeroDuration() && attempt > 1) return absl::UnavailableError(error);
-    if (attempt > kQuietAttempts || left < retry_time / 2) Announce(error, retry_time);
-    if (!BackOff(attempt,
-                 std::min(failure->retry_after, std::max(left, location_.max_retry_after))))
+    if (attempt > kQuietAttempts || left < retry_time / 2 || failure->retry_after > usual_time / 2)
+      Announce(error, retry_time);
+    if (!BackOff(attempt, std::min(failure->retry_after, left)))
       return absl::UnavailableError(error);
   }
 }

@@ -261,6 +261,19 @@ class PlacesTest(unittest.TestCase):
             self.save(self.url("x.db"))
         self.assert_is_backup(self.s3.files["x.db"])
 
+    def test_a_backup_makes_every_pause_that_s3_asks_for(self):
+        def ask_for_pause(handler):
+            if pauses:
+                headers = {"Retry-After": pauses.pop(0)}
+                handler.respond = lambda *_: Handler.respond(handler, 503, b"", headers)
+            handler.serve()
+
+        pauses = ["31", "1"]  # other failures are retried for 30 seconds
+        self.member.start()
+        with mock.patch.object(Handler, "do_PUT", ask_for_pause):
+            self.assertIn("retrying for up to 15m", self.save(self.url("x.db")).stderr)
+        self.assertEqual([method for method, _ in self.s3.requests], 3 * ["PUT"])
+
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
         self.addCleanup(other.stop)
