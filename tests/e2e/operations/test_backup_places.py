@@ -211,7 +211,8 @@ class PlacesTest(unittest.TestCase):
             self.save(place, key)
         self.member.stop()
         flags = self.member.command("--archive=none", key)[1:]
-        for source, self.s3.has_ranges in (("x.db", True), (self.url("x.db"), True), (self.url("x.db"), False)):
+        for source, has_ranges in (("x.db", True), (self.url("x.db"), True), (self.url("x.db"), False)):
+            self.s3.has_ranges = has_ranges
             self.assertIn("a key that is not given", read("snapshot", "status", source, self.write_keys("other.key", "b"),
                                                           check=False).stderr)
             self.assertEqual(json.loads(read("snapshot", "status", source, key, "--json").stdout)["revision"], 3)
