@@ -22,7 +22,8 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      activeDeadlineSeconds: 3600  # one that hangs would hold up all later ones
+      # One that hangs would hold up all later ones. This allows an hour for the upload, and six for S3 to join the parts.
+      activeDeadlineSeconds: 25200
       template:
         metadata: {{- include "pintle.podMetadata" (list . (include "pintle.taskLabels" (list . "backup"))) | nindent 10 }}
         spec:

@@ -201,6 +201,14 @@ absl::Status FindTimerWithUrl(const Installation& member) {
       "add the bucket's credentials to that file, and delete /s3: after the next backup");
 }
 
+absl::Status FindKeyForBackups(const Installation& member) {
+  if (member.config.archive.key_file.empty()) return absl::OkStatus();
+  return Obstacle(
+      "a backup that goes to a bucket is now encrypted with the archive's key, and --keep reads "
+      "the backups there",
+      "allow GetObject, and run `pintle snapshot decrypt` before you give one to etcdutl");
+}
+
 absl::Status FindProfileEndpointForSts(const Installation& member) {
   const std::vector<std::string>& variables = member.launch.environment;
   if (!member.config.archive.url.starts_with("s3://") ||
@@ -306,6 +314,7 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 4, 0}, FindPrefixBudgets, /*is_harmless=*/true},
     {{1, 4, 0}, FindRootAboveIssuer, /*is_harmless=*/true},
     {{1, 4, 0}, FindTimerWithUrl, /*is_harmless=*/true},
+    {{1, 4, 0}, FindKeyForBackups, /*is_harmless=*/true},
     {{1, 4, 0}, FindProfileEndpointForSts},
 };
 

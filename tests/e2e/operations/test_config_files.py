@@ -89,7 +89,8 @@ class ConfigFiles(unittest.TestCase):
     def test_the_packaged_file_overrides_nothing(self):
         packaged = Path(ROOT, "deploy/install/pintle.yaml").read_text(encoding="utf-8")
         for line, says in (("data-dir: /srv/pintle", "data-dir has another value"), ("quota-backend-byte: 1", "unknown key")):
-            done = pintle("upgrade", "check", "--config-file", self.write("pintle.yaml", f"{line}\n{packaged}", "\n"), check=False)
+            file = self.write("pintle.yaml", f"{line}\n{packaged}", "\n")
+            done = pintle("upgrade", "check", "--config-file", file, check=False)
             self.assertIn(says, done.stdout)
         self.assertNotRegex(packaged, "(?m)^api-")  # it would override the file of api-flags-from
 
