@@ -45,11 +45,13 @@ bool LooksLikeBootstrapToken(std::string_view token) {
          std::ranges::all_of(token.substr(kTokenIdLength + 1), IsLowerAlphanumeric);
 }
 
-Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now) {
+Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now,
+                              int64_t rotation_revision) {
   const std::string_view id = token.substr(0, kTokenIdLength);
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "secrets"), {"kube-system", StrCat("bootstrap-token-", id)});
-  if (!found.ok() || !*found) return UserPtr();
+  if (!found.ok() || !*found || (*found)->pair.create_revision < rotation_revision)
+    return UserPtr();
   const Json& secret = (*found)->object;
   // Digests are compared, so that the time it takes says nothing about the secret.
   const bool matches = crypto::Sha256(SecretValue(secret, "token-secret")) ==

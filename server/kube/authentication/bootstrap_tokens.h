@@ -2,6 +2,7 @@
 // the Secret kube-system/bootstrap-token-<id>. Pure; any thread.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "absl/time/time.h"
@@ -14,7 +15,9 @@ namespace pintle::server::kube {
 
 bool LooksLikeBootstrapToken(std::string_view token);
 
-// Null: the token is not valid.
-Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now);
+// Null: the token is not valid. No key protects these tokens, so a rotation of the keyring ends
+// those whose Secret was created before `rotation_revision`.
+Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now,
+                              int64_t rotation_revision);
 
 }  // namespace pintle::server::kube

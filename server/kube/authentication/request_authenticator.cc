@@ -144,7 +144,10 @@ void RequestAuthenticator::ReviewBootstrapToken(std::string token,
   store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
                                   done = std::move(done)](const auto& view) mutable {
     if (!view.ok()) return done(FromMember(view.status(), false));
-    Result<UserPtr> user = ResultOrNeed([&] { return BootstrapUser(token, *view, now_()); });
+    Result<UserPtr> user = ResultOrNeed([&]() -> Result<UserPtr> {
+      KUBE_ASSIGN_OR_RETURN(const int64_t rotation, accounts_.keys().RotationRevision(*view));
+      return BootstrapUser(token, *view, now_(), rotation);
+    });
     if (!user.ok()) return done(std::move(user).error());
     if (*user == nullptr)
       return done(InvalidToken("the bootstrap token is unknown or has expired"));

@@ -44,6 +44,7 @@ void AddChecking(std::vector<crypto::PublicKey> more, TokenKeySet& keys) {
 struct Record {
   std::string name;
   int64_t mod_revision = 0;  // 0: absent
+  int64_t create_revision = 0;
   std::optional<std::string> text{};
 };
 
@@ -51,7 +52,8 @@ Result<Record> ReadRecordAt(const StoreView& view, const std::string& name,
                             const std::string& sealing_key) {
   KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, name));
   if (!pair) return Record{name};
-  return Record{name, pair.mod_revision, crypto::Unseal(sealing_key, name, pair.value)};
+  return Record{name, pair.mod_revision, pair.create_revision,
+                crypto::Unseal(sealing_key, name, pair.value)};
 }
 
 // A cluster's first sealing key uses the name that earlier releases know. Later ones get records of
@@ -148,6 +150,18 @@ bool TokenKeys::WantsRenewal(absl::Time now) {
   if (sealing_keys_.empty()) return false;
   Refresh(now);
   return keys_->signing == nullptr || now - newest_ > kSignsFor;
+}
+
+Result<int64_t> TokenKeys::RotationRevision(const StoreView& view) const {
+  if (sealing_keys_.empty()) return int64_t{0};
+  // A key that has no record yet is newer than everything in the view.
+  int64_t oldest = view.revision() + 1;
+  for (const std::string& sealing_key : sealing_keys_) {
+    KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
+    if (record.name == kFirstRecord) return int64_t{0};
+    if (record.create_revision != 0) oldest = std::min(oldest, record.create_revision);
+  }
+  return oldest;
 }
 
 Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) const {

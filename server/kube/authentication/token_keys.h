@@ -43,6 +43,8 @@ class TokenKeys {
   bool are_generated() const { return !sealing_keys_.empty(); }
   // Whether the store lacks a key, or one that is young enough.
   bool WantsRenewal(absl::Time now);
+  // The revision at which the last finished rotation switched to the new keys; 0 without one.
+  Result<int64_t> RotationRevision(const StoreView& view) const;
   // Adds a key to those in the store, and drops what no token can need any more.
   Result<WritePlan> PlanRenewal(const StoreView& view, absl::Time now) const;
 

@@ -42,6 +42,12 @@ class KeyRotation(KeyringMachines):
         self.assertEqual(status, 201, response)
         return response["status"]["token"]
 
+    def bootstrap_token(self, name):
+        data = {"token-id": name, "token-secret": "0123456789abcdef", "usage-bootstrap-authentication": "true"}
+        secret = {"metadata": {"name": f"bootstrap-token-{name}"}, "type": "bootstrap.kubernetes.io/token", "stringData": data}
+        self.assertEqual(self.writer.api.ask("POST", "/api/v1/namespaces/kube-system/secrets", secret)[0], 201)
+        return f"{name}.{data['token-secret']}"
+
     def roll_out(self, step, *members):
         out = f"{self.folder}/{step}"
         self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--rotate={step}", f"--out={out}", *members)
@@ -67,6 +73,7 @@ class KeyRotation(KeyringMachines):
         self.assertEqual(self.writer.api.ask("POST", ACCOUNTS, {"metadata": {"name": "app"}})[0], 201)
         old = [(6443, "/api", {"stem": self.issue("m3", "--user", "finder")}),
                (6443, "/api", {"token": self.token_from(self.machines[0])}),
+               (6443, "/api", {"token": self.bootstrap_token("before")}),
                (2379, "/version", {"stem": self.issue("m3", "--etcd-client", "etcd-finder")}),
                (2380, "/version", {"stem": lost_peer})]
 
@@ -87,6 +94,7 @@ class KeyRotation(KeyringMachines):
         for port, path, credential in old:
             self.assertLessEqual(self.statuses(port, path, **credential), {0, 401}, (port, credential))
         self.assertEqual(self.statuses(6443, "/api", token=token), {200})
+        self.assertEqual(self.statuses(6443, "/api", token=self.bootstrap_token("later1")), {200})
         self.etcdctl("put", "after", "rotation")
         new_ca = json.loads(read(f"{self.folder}/m1.keyring"))["kubernetes-authority"]["certificate"]
         published = self.writer.api.ask("GET", EXTENSION_CAS)[1]["data"]
