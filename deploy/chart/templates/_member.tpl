@@ -82,6 +82,10 @@ envFrom:
 env:
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: TMPDIR, value: /tmp}
+{{- /* A backup that is taken in the pod needs the key even if the member has no archive. */}}
+{{- with and (.Values.backup | default dict).url (include "pintle.archiveKeyFile" .) }}
+- {name: PINTLE_ARCHIVE_KEY_FILE, value: {{ quote . }}}
+{{- end }}
 {{- range $name, $value := $variables }}
 - {name: {{ $name }}, value: {{ quote $value }}}
 {{- end }}

@@ -98,6 +98,7 @@ class ChartValues(unittest.TestCase):
             self.assertIn(f'PINTLE_ARCHIVE_KEY_FILE, value: "{file.replace("$(POD_NAME)", "store-0")}"', text)
             self.assertEqual("--allow-unencrypted" in text, file == own)
             self.assertEqual(text.count("name: archive-key,"), 4 * (file == secret))
+        self.assertIn(f'PINTLE_ARCHIVE_KEY_FILE, value: "{own}"', self.text(backup=values["backup"]))
         self.assertNotIn("--allow-unencrypted", self.text(**values | {"restore": {"id": 1, "at": 5}}))
         self.assertNotRegex(self.text(**values, insecure=True), "(?i)archive.key")
 
