@@ -283,8 +283,11 @@ Verdict TimelineKeeper::VerdictOn(const Standing& own, const Standing& other,
 
 void TimelineKeeper::Follow(Verdict verdict, const Standing& own, const Standing& other) {
   if (verdict == Verdict::kOwnYields) Conclude(Meeting::Outcome::kYielded, own, other);
+  // A member that has stopped can be recovered again, and then has a later term.
+  const bool is_new_rival = meeting_ && meeting_->other.timeline.id != other.timeline.id &&
+                            LatestTermOf(meeting_->other) < LatestTermOf(other);
   if (verdict == Verdict::kOtherYields && stopped_.size() < kMaxNotedMembers &&
-      stopped_.insert(other.member.id).second)
+      (stopped_.insert(other.member.id).second || is_new_rival))
     Conclude(Meeting::Outcome::kKeptServing, own, other);
   if (verdict != Verdict::kApart) return;
   NoteApart(other.timeline.id);

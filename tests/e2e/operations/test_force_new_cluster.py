@@ -2,6 +2,8 @@
 all that was acknowledged, and a new cluster grows from it."""
 
 import shutil
+import signal
+import time
 
 from tests.lib.cluster import ClusterTest
 from tests.lib.deadline import wait_for
@@ -9,6 +11,7 @@ from tests.lib.etcd import encoded
 from tests.lib.processes import main
 
 NO_QUORUM_SECONDS = 2  # for a write that cannot succeed
+RAISE_MARGIN_SECONDS = 2  # after which the clock has passed a term that was raised above a rival
 
 
 class ForceNewClusterTest(ClusterTest):
@@ -93,6 +96,31 @@ class ForceNewClusterTest(ClusterTest):
             wait_for("a new member to lead", lambda i=i: self.leads(i))
         self.cluster.kill(survivor)
         wait_for("a write without the survivor", lambda: self.is_written(lost[0], "after"))
+
+
+class NeedlessRecoveryTest(ClusterTest):
+    def term(self, i):
+        return int(self.cluster.gateway(i).must("maintenance/status")["header"]["raft_term"])
+
+    def test_the_majority_passes_the_term_of_each_recovery(self):
+        *majority, lone = self.cluster.members
+        self.cluster.gateway(2).put("key", "v")
+        for _ in range(2):
+            lone.stop()
+            time.sleep(RAISE_MARGIN_SECONDS)
+            for each in majority:
+                each.pause()
+            lone.arguments = [*self.cluster.member_arguments(2), "--force-new-cluster"]
+            self.cluster.restart(2)
+            seen = self.term(2)
+            for each in majority:
+                each.send(signal.SIGCONT)
+            wait_for("the recovered member to yield", lambda: lone.pid() is None)
+            wait_for("a higher term", lambda seen=seen: self.term(0) > seen)
+            # The flag counts again after a start without it.
+            lone.arguments = self.cluster.member_arguments(2)
+            lone.start()
+            wait_for("the member to refuse", lambda: lone.pid() is None)
 
 
 if __name__ == "__main__":
