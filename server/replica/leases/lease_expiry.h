@@ -20,7 +20,6 @@
 #include "server/replica/core/log_proposer.h"
 #include "server/replica/core/replica.h"
 #include "server/replica/core/thread_role.h"
-#include "server/replica/counters.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/requests/cost_check.h"
 
@@ -33,7 +32,6 @@ class LeaseExpiry {
  public:
   struct Dependencies {
     const Clock& clock;
-    MemberCounters& counters;
     Lessor& lessor;
     const ApplyProgress& apply_progress;
     LogProposer& proposer;

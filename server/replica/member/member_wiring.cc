@@ -261,7 +261,6 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                     .patience = options_->request_timeout(),
                     .peer_patience = options_->election_timeout()}),
       lease_expiry_({.clock = environment.clock,
-                     .counters = *counters_,
                      .lessor = lessor_,
                      .apply_progress = apply_progress_,
                      .proposer = proposer_,

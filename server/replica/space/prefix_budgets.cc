@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "kv/auth/authorize.h"
 #include "kv/errors.h"
 #include "kv/mvcc/alarm_set.h"
 #include "server/replica/codec/command_codec.h"
@@ -66,8 +65,23 @@ void PrefixBudgets::Resized(std::string_view key, int64_t bytes) {
     each->used_bytes += bytes;
 }
 
-absl::Status PrefixBudgets::Admit(const kv::ReadView& view, const WritePuts& puts) {
-  return Check(ChargesOf(view, puts, Count::kApplied), Count::kApplied);
+absl::Status PrefixBudgets::Admit(const kv::ReadView& view, const kv::auth::Caller& caller,
+                                  const kv::Command& command, const WritePuts& puts,
+                                  LocalMember::ProposeDone* done) {
+  Charges charges = ChargesOf(view, puts, Count::kAlsoOwn);
+  if (charges.empty()) return absl::OkStatus();
+  const bool is_allowed = MayWrite(view, caller, command);
+  const base::MutexLock lock(admit_mutex_);
+  // A caller who may not write there does not learn the prefix or its limit.
+  if (absl::Status fits = Check(charges, Count::kAlsoOwn); !fits.ok())
+    return is_allowed ? fits : kv::ErrNoSpace();
+  if (done == nullptr || !is_allowed) return absl::OkStatus();
+  for (const auto& [budget, bytes] : charges) budget->own_bytes += bytes;
+  *done = [charges = std::move(charges), next = std::move(*done)](auto applied) mutable {
+    for (const auto& [budget, bytes] : charges) budget->own_bytes -= bytes;
+    next(std::move(applied));
+  };
+  return absl::OkStatus();
 }
 
 PrefixBudgets::Charges PrefixBudgets::ChargesOf(const kv::ReadView& view, const WritePuts& puts,
@@ -88,7 +102,7 @@ PrefixBudgets::Charges PrefixBudgets::ChargesOf(const kv::ReadView& view, const 
 
 absl::Status PrefixBudgets::Check(const Charges& charges, Count count) const {
   for (const auto& [budget, bytes] : charges) {
-    const int64_t pending = count == Count::kAlsoPending ? budget->pending_bytes : 0;
+    const int64_t pending = count == Count::kAlsoPending ? budget->pending_bytes : budget->own_bytes.load();
     if (budget->used_bytes + pending + bytes <= budget->limit_bytes) continue;
     const std::string reason =
         absl::StrCat("the prefix ", absl::CHexEscape(budget->prefix),
@@ -136,10 +150,7 @@ absl::Status PrefixBudgets::AddPending(const kv::ReadView& view, raft::Index ind
   if (!command.ok()) return absl::OkStatus();  // apply rejects it
   const Charges charges = ChargesOf(view, WritePuts(*command), Count::kAlsoPending);
   if (is_new) PINTLE_RETURN_IF_ERROR(Check(charges, Count::kAlsoPending));
-  // A write that apply will deny must not take another tenant's budget meanwhile.
-  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
-  if (charges.empty() || !Authorize(view.auth(), proposal.caller, *command, no_keys).ok())
-    return absl::OkStatus();
+  if (charges.empty() || !MayWrite(view, proposal.caller, *command)) return absl::OkStatus();
   for (const auto& [budget, bytes] : charges) {
     budget->pending_bytes += bytes;
     budget->max_pending_bytes = std::max(budget->max_pending_bytes, bytes);

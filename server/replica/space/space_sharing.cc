@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "kv/auth/authorize.h"
 #include "kv/errors.h"
 #include "kv/mvcc/alarm_set.h"
 #include "server/replica/codec/command_codec.h"
@@ -90,7 +89,7 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   if (!command.ok()) return absl::OkStatus();  // apply rejects it
   const WritePuts puts(*command);
   std::shared_ptr<const kv::ReadView> view = deps_.store.view();
-  PINTLE_RETURN_IF_ERROR(deps_.budgets.Admit(*view, puts));
+  PINTLE_RETURN_IF_ERROR(deps_.budgets.Admit(*view, caller, *command, puts, done));
   if (!deps_.growth.has_roots() || !IsNearQuota(body.size()) ||
       WritesDefaultObjects(caller, *command))
     return absl::OkStatus();
@@ -98,10 +97,7 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   Charges charges;
   const base::MutexLock lock(mutex_);
   for (const auto& [key, put] : puts.by_key()) PINTLE_RETURN_IF_ERROR(Charge(write, put, charges));
-  // A write that apply will deny must not get another client's writes rejected meanwhile.
-  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
-  if (done == nullptr || charges.empty() ||
-      !Authorize(write.view->auth(), caller, *command, no_keys).ok())
+  if (done == nullptr || charges.empty() || !MayWrite(*write.view, caller, *command))
     return absl::OkStatus();
   for (const auto& [name, bytes] : charges) in_flight_[name] += bytes;
   *done = [this, charges = std::move(charges), next = std::move(*done)](auto applied) mutable {

@@ -3,10 +3,14 @@
 #pragma once
 
 #include <map>
+#include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
+#include "kv/auth/authorize.h"
 #include "kv/command.h"
+#include "kv/read_view.h"
 
 namespace pintle::server::replica {
 
@@ -41,5 +45,13 @@ class WritePuts {
   std::map<std::string_view, Put> puts_;
   bool has_deletion_ = false;
 };
+
+// A write that apply will deny must not count as in flight, or it would get another client's writes
+// rejected meanwhile.
+inline bool MayWrite(const kv::ReadView& view, const kv::auth::Caller& caller,
+                     const kv::Command& command) {
+  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
+  return Authorize(view.auth(), caller, command, no_keys).ok();
+}
 
 }  // namespace pintle::server::replica

@@ -373,6 +373,24 @@ TEST_F(SpaceSharingTest, AdmitsAsMuchOfABurstThroughAllMembersAsFitsTheBudget) {
   }
 }
 
+// As while the setting is rolled out, or while the previous release leads.
+TEST_F(SpaceSharingTest, KeepsABudgetThatTheLeaderLacks) {
+  for (size_t limited = 0; limited < 3; ++limited) {
+    Start([](MemberOptions& options) { options.prefix_budgets.clear(); });
+    cluster_.member(limited).Configure(
+        [](MemberOptions& options) { options.prefix_budgets = {{"a/", 100'000}}; });
+    RestartAll();
+    std::vector<Outcome> outcomes;
+    outcomes.reserve(30);
+    for (size_t i = 0; i < 30; ++i)
+      outcomes.push_back(SendPut("a/" + std::to_string(i), std::string(9000, 'v'), limited));
+    EXPECT_EQ(std::ranges::count_if(outcomes, [&](const auto& each) { return Await(each).ok(); }),
+              10);
+    DeleteAll("a/");
+    CompactAll();
+  }
+}
+
 // Small puts that copy a value which is still in flight.
 TEST_F(SpaceSharingTest, CountsTheCopiesOfAnUnappliedValue) {
   Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 100'000}}; });
