@@ -5,10 +5,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/backup/store_filler.h"
+#include "server/replica/membership/timeline.h"
 #include "server/storage/new_member.h"
 #include "server/storage/set_aside.h"
 #include "server/takeover/etcd_entry.h"
@@ -24,6 +26,12 @@ absl::Status FillLog(storage::Wal& wal, const EtcdMember& member) {
   const raft::Index last = std::max(member.base.index, member.wal->last());
   raft::HardState hard_state = member.wal->hard_state();
   hard_state.commit_index = std::min(hard_state.commit_index, last);
+  // Only `etcdutl snapshot restore` leaves a vote in the first term. Clients must not take the
+  // restored cluster for a stale member of the old one, whose terms were higher.
+  if (hard_state.term == raft::Term(1) && hard_state.vote != raft::kNoMember) {
+    hard_state.term = replica::RaisedTerm(hard_state.term, absl::Now());
+    hard_state.vote = raft::kNoMember;
+  }
   PINTLE_RETURN_IF_ERROR(
       wal.ResetTo(member.base, raft::EncodeConfChange(member.conf_state, {}), hard_state));
   // Entries go to the disk some megabytes at a time.

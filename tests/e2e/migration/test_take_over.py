@@ -118,6 +118,7 @@ class TakeOverTest(ServerTest):
         run(tools.offline, "snapshot", "restore", self.path("file" + tools.series), "--data-dir=" + new.data_dir,
             "--name=n1", "--initial-advertise-peer-urls=" + new.peer_url, f"--initial-cluster=n1={new.peer_url}")
         self.assertEqual(new.start().content(), there)
+        self.assertRegex(new.ctl("get", "any", "-w", "json").stdout, r'"raft_term":\d{12}')
 
     def test_three_members_killed_under_load(self):
         self.each_series(self.three_members, ())
