@@ -227,6 +227,26 @@ std::string GivenValue(const Installation& member, const std::string& flag) {
   return found == member.config.given.end() ? "" : found->second;
 }
 
+absl::Status FindIdleKeepAliveFlags(const Installation& member) {
+  const Config& config = member.config;
+  const auto is_keep_alive = [](const auto& flag) {
+    return flag.first.starts_with("grpc-keepalive-");
+  };
+  if (std::ranges::none_of(config.given, is_keep_alive) ||
+      std::ranges::none_of(config.listen_client_urls, &Url::tls) ||
+      !config.listen_client_http_urls.empty())
+    return absl::OkStatus();
+  return Obstacle("as in etcd, the grpc-keepalive flags no longer apply to a TLS port with HTTP",
+                  "to keep them, move HTTP to a port of its own with listen-client-http-urls");
+}
+
+absl::Status FindRequestLimit(const Installation& member) {
+  if (GivenValue(member, "max-request-bytes").empty()) return absl::OkStatus();
+  return Obstacle(
+      "as in etcd, max-request-bytes now includes a header of about 18 bytes and the user's name",
+      "raise it if your requests are that close to it");
+}
+
 absl::Status FindArchiveNamedOff(const Installation& member) {
   const std::string given = GivenValue(member, "archive");
   const std::string word = absl::AsciiStrToLower(given);
@@ -307,6 +327,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindPaddedTokenFields},
     {{1, 4, 0}, FindArchiveWithoutKeyring, /*is_harmless=*/true},
     {{1, 4, 0}, FindWalInEtcdFiles, /*is_harmless=*/true},
+    {{1, 4, 0}, FindIdleKeepAliveFlags, /*is_harmless=*/true},
+    {{1, 4, 0}, FindRequestLimit, /*is_harmless=*/true},
     {{1, 4, 0}, FindArchiveNamedOff},
     {{1, 4, 0}, FindFrontProxySettings},
     {{1, 4, 0}, FindKubeletAddressTypes},

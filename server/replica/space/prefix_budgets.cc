@@ -102,7 +102,8 @@ PrefixBudgets::Charges PrefixBudgets::ChargesOf(const kv::ReadView& view, const 
 
 absl::Status PrefixBudgets::Check(const Charges& charges, Count count) const {
   for (const auto& [budget, bytes] : charges) {
-    const int64_t pending = count == Count::kAlsoPending ? budget->pending_bytes : budget->own_bytes.load();
+    const int64_t pending =
+        count == Count::kAlsoPending ? budget->pending_bytes : budget->own_bytes.load();
     if (budget->used_bytes + pending + bytes <= budget->limit_bytes) continue;
     const std::string reason =
         absl::StrCat("the prefix ", absl::CHexEscape(budget->prefix),

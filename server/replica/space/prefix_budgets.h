@@ -51,7 +51,7 @@ class PrefixBudgets final : public raft::ProposalScreen {
     int64_t limit_bytes = 0;
     Budget* parent = nullptr;             // that of the longest shorter prefix
     std::atomic<int64_t> used_bytes = 0;  // with history, as the quota counts
-    std::atomic<int64_t> own_bytes = 0;  // of the writes in flight that this member has received
+    std::atomic<int64_t> own_bytes = 0;   // of the writes in flight that this member has received
     std::atomic<int64_t> next_warning_seconds = INT64_MIN;
     // Of the leader's unapplied entries: their sum, and a bound on the largest.
     int64_t pending_bytes = 0, max_pending_bytes = 0;
@@ -75,7 +75,7 @@ class PrefixBudgets final : public raft::ProposalScreen {
   const kv::Store& store_;
   const Clock& clock_;
   std::vector<Budget> budgets_;  // by prefix
-  base::Mutex admit_mutex_;  // makes a check and its addition to own_bytes one step
+  base::Mutex admit_mutex_;      // makes a check and its addition to own_bytes one step
   const raft::RawNode* node_ = nullptr;
   raft::Term term_;                    // of the last call of Screen
   std::deque<PendingCharge> pending_;  // by index; bounded as the unapplied log is

@@ -113,6 +113,15 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("archive: s3://b", "archive-credentials-file: aws")
         self.assert_findings(self.check(1, *flags), "changed", "applies to STS")
 
+    def test_changes_to_the_protocol_and_to_backups_are_noted(self):
+        flags = ("--config-file=pintle.yaml", "--from=1.3.0")
+        (self.directory / "key").write_text("A" * 43 + "=\n")
+        (self.directory / "key").chmod(0o600)
+        self.configure("grpc-keepalive-interval: 10s", "max-request-bytes: 100000", "archive: archive", "archive-key-file: key")
+        printed = self.check(0, *flags)
+        for note in ("grpc-keepalive flags", "includes a header", "snapshot decrypt"):
+            self.assertIn(note, printed)
+
     def test_discovery_on_a_member_without_data(self):
         self.assert_findings(self.check(1, "--", "--discovery-token=t"), "rejected", "discovery is unimplemented")
 
