@@ -43,12 +43,18 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
   if (!MayDeleteMany(kind, sent) || HasAppliedAllCommitted())
     return CheckCostAndSubmit(caller, kind, body, std::move(done));
-  // A member that is behind would not count the keys that it has yet to get.
-  Read(/*wait_for_apply=*/true, [this, caller, kind, body = std::string(body),
-                                 done = std::move(done)](const auto& view) mutable {
-    if (!view.ok()) return done(view.status());
-    CheckCostAndSubmit(caller, kind, body, std::move(done));
-  });
+  // A member that is behind would not count the keys that it has yet to get. Meanwhile the request
+  // counts as a proposal, since nothing bounds the bytes of waiting reads. The read has a deadline.
+  const uint64_t id = deps_.proposals.NewId();
+  const Intake held = deps_.proposals.AddOnce(id, body.size(), absl::InfiniteFuture(), done);
+  if (IsRejected(held)) return done(ErrOfRejected(held));
+  Read(/*wait_for_apply=*/true,
+       [this, id, caller, kind, body = std::string(body)](const auto& view) {
+         std::optional<ProposeDone> waiting = deps_.proposals.Take(id);
+         if (!waiting) return;  // FailAll has answered it
+         if (!view.ok()) return (*waiting)(view.status());
+         CheckCostAndSubmit(caller, kind, body, *std::move(waiting));
+       });
 }
 
 // Only a leader can know that, and only once it has applied an entry of its own term.

@@ -316,6 +316,22 @@ TEST_F(ReplicaNodeTest, LimitsAreAnsweredAtOnce) {
   EXPECT_EQ(waiting.get().status(), ErrStopped());
 }
 
+TEST_F(ReplicaNodeTest, ADeletionThatWaitsForAReadIndexCountsAsPending) {
+  auto options = Options(0);
+  options.member.max_pending_requests = 1;
+  auto started = ReplicaNode::Start(options);  // one of three: no leader
+  ASSERT_TRUE(started.ok()) << started.status();
+  nodes_[0] = *std::move(started);
+  etcdserverpb::DeleteRangeRequest request;
+  request.set_key("a");
+  request.set_range_end("b");
+  const std::string body = request.SerializeAsString();
+  Answer<Applied> waiting = Propose(node(0), RequestKind::kDeleteRange, body);
+  EXPECT_EQ(Propose(node(0), RequestKind::kDeleteRange, body).get().status(), ErrTooManyRequests());
+  nodes_[0]->Stop();
+  EXPECT_EQ(waiting.get().status(), ErrStopped());
+}
+
 TEST_F(ReplicaNodeTest, ADataDirHasOneProcessAndOneMember) {
   ASSERT_NO_FATAL_FAILURE(Start(0));
   auto second = Options(1);
