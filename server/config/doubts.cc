@@ -37,7 +37,8 @@ absl::Status DoubtOfText(std::string_view value) {
 }
 
 absl::Status DoubtOfPath(std::string_view value) {
-  static const LazyRE2 kUnexpanded = {R"((?s)[~$"'\s].*|.*["\s]|.*(\$[{(]|\{\{).*)"};
+  static const LazyRE2 kUnexpanded = {
+      R"((?s)[~$"'\s].*|.*["\s]|.*(\$[{(]|\{\{).*|.*/\$[A-Z_]+(/.*)?)"};
   static const LazyRE2 kSeveral = {R"([,;\s](/|s3://)|\n)"};
   const std::string path(value);
   if (!DoubtOfText(value).ok() ||
@@ -56,6 +57,10 @@ absl::Status DoubtOfItem(std::string_view item) {
   const bool has_quote = item.find_first_of("'\"") != std::string_view::npos;
   if (has_quote || item.find_first_of(" \t\r\n;") != std::string_view::npos)
     return DoubtOfSeparator();
+  // Go's templates write a list of one item as [a].
+  static const LazyRE2 kIpv6 = {R"(^\[[[:xdigit:]]*:[[:xdigit:]]*:)"};
+  if (item.starts_with('[') && !RE2::PartialMatch(std::string(item), *kIpv6))
+    return Doubt("brackets are part of an item here; leave them out");
   return DoubtOfText(item);
 }
 

@@ -107,6 +107,15 @@ TEST_F(SettingValues, AWordIsNoPathOrName) {
     EXPECT_EQ(Read({"--archive=" + path}).value().archive.url, path);
 }
 
+TEST_F(SettingValues, WhatATemplateHasLeftBehindIsRejected) {
+  for (const char* value : {"/mnt/$HOSTNAME", "s3://b/$CLUSTER_NAME/archive"})
+    ExpectRejected("archive", value);
+  EXPECT_EQ(Read({"--archive=/mnt/c$/a"}).value().archive.url, "/mnt/c$/a");
+  for (const char* value : {"[a]", "[a,b]", "[https://a:1]"})
+    ExpectRejected("api-audiences", value);
+  EXPECT_THAT(Read({"--api-audiences=[::1]"}).value().api.audiences, ElementsAre("[::1]"));
+}
+
 TEST_F(SettingValues, OnlyCommasAndSequencesSeparateItems) {
   for (const std::string separator : {" ", ";", "; ", "\n"}) {
     for (const char* name : {"api-audiences", "tls-san", "api-requestheader-allowed-names",
