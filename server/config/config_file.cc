@@ -168,9 +168,11 @@ absl::StatusOr<std::string> Flatten(const FileSetting& setting) {
   for (const YamlNode& item : node.items()) {
     if (item.is_list() || item.is_map() || item.is_null())
       return ErrorInLine(item.line, setting.spelled() + ": expected a list of values");
-    // An item of a sequence is one name, whatever it holds.
+    // An item of a sequence is one name. Split at its comma, "Doe, John" would admit two others.
     const bool is_one_name = setting.flag->name == "api-requestheader-allowed-names" &&
-                             Contains(item.text(), " ") && !Contains(item.text(), ",");
+                             item.text().find_first_of(" ';") != std::string_view::npos;
+    if (is_one_name && Contains(item.text(), ","))
+      return ErrorInLine(item.line, setting.spelled() + ": a name cannot have a comma");
     pieces.push_back(is_one_name ? StrCat("\"", item.text(), "\"") : std::string(item.text()));
   }
   return Join(pieces, ",");

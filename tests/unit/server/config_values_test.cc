@@ -131,6 +131,13 @@ TEST_F(SettingValues, OnlyCommasAndSequencesSeparateItems) {
     EXPECT_THAT(read.value().api.requestheader_allowed_names, ElementsAre("Front Proxy", "b"));
 }
 
+TEST_F(SettingValues, AnItemOfASequenceIsNeverTwoNames) {
+  const std::string key = "api-requestheader-allowed-names: ";
+  EXPECT_THAT(ReadFile(key + "[\"Bob's\"]").value().api.requestheader_allowed_names,
+              ElementsAre("Bob's"));
+  EXPECT_THAT(ReadFile(key + "['Doe, John']").status().ToString(), HasSubstr("comma"));
+}
+
 // etcd 3.5.30 reads these values so.
 TEST_F(SettingValues, EtcdsSettingsKeepTheirMeaningWithAWarning) {
   const Config config =
