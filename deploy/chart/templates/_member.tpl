@@ -91,7 +91,7 @@ env:
 {{- end }}
 {{- range $flag, $value := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
 - name: ETCD_{{ $flag | upper | replace "-" "_" }}
-  value: {{ include "pintle.text" $value | quote }}
+  value: {{ ternary (join "," $value) (include "pintle.text" $value) (kindIs "slice" $value) | quote }}
 {{- end }}
 {{- include "pintle.clientEnv" . }}
 resources: {{ toJson .Values.resources }}

@@ -69,6 +69,9 @@ class ChartValues(unittest.TestCase):
         self.assertNotRegex(self.text(kubernetesApi=True), "RECONCILER|API_ENABLED")
         self.assertNotIn("API_ENABLED", self.text(settings={"api-listen-url": "https://0.0.0.0:7443"}))
 
+    def test_a_list_in_the_settings_is_joined_with_commas(self):
+        self.assertIn('ETCD_API_AUDIENCES\n          value: "a,b"', self.text(settings={"api-audiences": ["a", "b"]}))
+
     def test_the_replica_count_names_the_members(self):
         text = self.text(replicas=5)
         self.assertIn("replicas: 5", text)
