@@ -14,3 +14,7 @@ set(split_pintle_server_cold
   "/cli/(backup|certs|chart|cluster|member|status|upgrade)/"
   "(page|config|keyring|cli/core|cli/host)/"
   "/cli/")
+
+set(split_replica_test "/replica/[a-h][^/]*$" "/replica/[i-p][^/]*$")
+set(split_kube_test "/kube/handlers/" "/kube/(admission|allocator|apiextensions)/")
+set(split_net_tests "/net/(http|http2|grpc)/")

@@ -66,8 +66,10 @@ struct CountedPlan {
 
 bool MayDeleteMany(RequestKind kind, std::string_view body) {
   const auto is_range = [](std::string_view deletion) {
-    constexpr uint32_t kRangeEnd = 2;
-    return HasFieldThat(deletion, [](const auto& field) { return field.number == kRangeEnd; });
+    return HasFieldThat(deletion, [](const base::WireField& field) {
+      constexpr uint32_t kRangeEnd = 2;
+      return field.number == kRangeEnd;
+    });
   };
   if (kind == RequestKind::kDeleteRange) return is_range(body);
   if (kind != RequestKind::kTxn) return kind == RequestKind::kLeaseRevoke;
