@@ -94,7 +94,10 @@ absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
   Archiving archiving{.feed = std::make_shared<replica::ArchiveFeed>()};
   if (layout.kind == storage::DataKind::kEmpty) {
     PINTLE_ASSIGN_OR_RETURN(const archive::ArchiverThread::Destination opened, open());
-    archiving.files = std::make_shared<archive::ArchiveFiles>(opened.bucket, opened.keys);
+    archive::Keys keys = opened.keys;
+    // These files only tell whose series it is, and another cluster may have no key.
+    keys.accepts_unencrypted = true;
+    archiving.files = std::make_shared<archive::ArchiveFiles>(opened.bucket, std::move(keys));
   }
   const std::string location = PrintableLocation(own.url);
   if (own.key_file.empty()) {

@@ -7,6 +7,7 @@ import socket
 import unittest
 from pathlib import Path
 
+from tests.e2e.undo.archived_cluster import new_key
 from tests.lib import http1
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
@@ -271,6 +272,13 @@ class BesideAnArchive(FoundingTest):
     def test_another_clusters_archive_is_no_obstacle(self):
         self.lose_archived_member()
         cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}", "--initial-cluster-token=another"])
+        cluster.start_member(0)
+        self.assert_has(0, old=None)
+
+    def test_a_new_cluster_with_a_key_starts_beside_an_unencrypted_archive(self):
+        self.lose_archived_member(secure=False)
+        key = f"--archive-key-file={new_key(self.directory)}"
+        cluster = self.make(1, extra=[f"--archive={self.archive}", key, "--initial-cluster-token=another"])
         cluster.start_member(0)
         self.assert_has(0, old=None)
 
