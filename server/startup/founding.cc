@@ -64,7 +64,8 @@ class ArchiveSearch {
     next_attempt_ = base::MonotonicNow() + kPause;
     if (!series.ok()) {
       obstacle_ = absl::StrCat("the archive may hold this cluster's data, but cannot be read: ",
-                               std::string(series.status().message()));
+                               std::string(series.status().message()),
+                               ". A new token does not end this wait, but another --archive does");
     } else {
       obstacle_ = *series ? "the archive holds this cluster's data, in the series " + **series : "";
     }
@@ -91,10 +92,12 @@ class ArchiveSearch {
 std::string GrowthObstacle(const Config& config) {
   const std::optional<std::string> marker = FindGrownMarker(config);
   if (!marker) return "";
-  return absl::StrCat(*marker,
-                      " shows that this member's cluster has grown. If its disk exists, mount it. "
-                      "If other members run, stop this one and run `pintle member replace "
-                      "--endpoint URL` here");
+  return absl::StrCat(
+      *marker,
+      " shows that this member's cluster has grown. If its disk exists, mount it. "
+      "If other members run, stop this one and run `pintle member replace "
+      "--endpoint URL` here. If that cluster is gone for good, delete that file and "
+      "start this member again");
 }
 
 // An error: etcd listens there, and may have data.

@@ -287,6 +287,7 @@ class BesideAnArchive(FoundingTest):
         cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}"])
         cluster.start_member(0)
         self.assert_waits(0, "cannot be read")
+        self.assertIn("A new token does not end this wait", cluster.members[0].log())
         self.archive.unlink()
         self.assert_has(0, old=None)
 
