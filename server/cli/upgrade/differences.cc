@@ -299,7 +299,7 @@ absl::Status FindArchiveWithoutKeyring(const Installation& member) {
   return Obstacle(
       "with an empty data directory, this member now waits if its archive holds the cluster or "
       "cannot be read",
-      "to start an empty cluster on purpose, change initial-cluster-token");
+      "to start an empty cluster on purpose, run `pintle member start-empty`");
 }
 
 absl::Status FindWalInEtcdFiles(const Installation& member) {
