@@ -153,13 +153,13 @@ bool TokenKeys::WantsRenewal(absl::Time now) {
 }
 
 Result<int64_t> TokenKeys::RotationRevision(const StoreView& view) const {
-  if (sealing_keys_.empty()) return int64_t{0};
-  // A key that has no record yet is newer than everything in the view.
-  int64_t oldest = view.revision() + 1;
+  // A key gets its record when it first signs a token, so a rotation's new key may lack one.
+  int64_t oldest = 0;
   for (const std::string& sealing_key : sealing_keys_) {
     KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
     if (record.name == kFirstRecord) return int64_t{0};
-    if (record.create_revision != 0) oldest = std::min(oldest, record.create_revision);
+    if (record.create_revision != 0 && (oldest == 0 || record.create_revision < oldest))
+      oldest = record.create_revision;
   }
   return oldest;
 }
