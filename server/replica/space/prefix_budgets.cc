@@ -68,14 +68,13 @@ void PrefixBudgets::Resized(std::string_view key, int64_t bytes) {
 absl::Status PrefixBudgets::Admit(const kv::ReadView& view, const kv::auth::Caller& caller,
                                   const kv::Command& command, const WritePuts& puts,
                                   LocalMember::ProposeDone* done) {
+  if (done == nullptr) return absl::OkStatus();
   Charges charges = ChargesOf(view, puts, Count::kAlsoOwn);
   if (charges.empty()) return absl::OkStatus();
   const bool is_allowed = MayWrite(view, caller, command);
   const base::MutexLock lock(admit_mutex_);
-  // A caller who may not write there does not learn the prefix or its limit.
-  if (absl::Status fits = Check(charges, Count::kAlsoOwn); !fits.ok())
-    return is_allowed ? fits : kv::ErrNoSpace();
-  if (done == nullptr || !is_allowed) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(Check(charges, Count::kAlsoOwn, is_allowed));
+  if (!is_allowed) return absl::OkStatus();
   for (const auto& [budget, bytes] : charges) budget->own_bytes += bytes;
   *done = [charges = std::move(charges), next = std::move(*done)](auto applied) mutable {
     for (const auto& [budget, bytes] : charges) budget->own_bytes -= bytes;
@@ -100,11 +99,13 @@ PrefixBudgets::Charges PrefixBudgets::ChargesOf(const kv::ReadView& view, const 
   return charges;
 }
 
-absl::Status PrefixBudgets::Check(const Charges& charges, Count count) const {
+absl::Status PrefixBudgets::Check(const Charges& charges, Count count, bool is_allowed) const {
   for (const auto& [budget, bytes] : charges) {
     const int64_t pending =
         count == Count::kAlsoPending ? budget->pending_bytes : budget->own_bytes.load();
     if (budget->used_bytes + pending + bytes <= budget->limit_bytes) continue;
+    // A caller who may not write there does not learn the prefix or its limit.
+    if (!is_allowed) return kv::ErrNoSpace();
     const std::string reason =
         absl::StrCat("the prefix ", absl::CHexEscape(budget->prefix),
                      " would exceed its budget of ", budget->limit_bytes, " bytes");
@@ -150,8 +151,10 @@ absl::Status PrefixBudgets::AddPending(const kv::ReadView& view, raft::Index ind
   const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
   if (!command.ok()) return absl::OkStatus();  // apply rejects it
   const Charges charges = ChargesOf(view, WritePuts(*command), Count::kAlsoPending);
-  if (is_new) PINTLE_RETURN_IF_ERROR(Check(charges, Count::kAlsoPending));
-  if (charges.empty() || !MayWrite(view, proposal.caller, *command)) return absl::OkStatus();
+  if (charges.empty()) return absl::OkStatus();
+  const bool is_allowed = MayWrite(view, proposal.caller, *command);
+  if (is_new) PINTLE_RETURN_IF_ERROR(Check(charges, Count::kAlsoPending, is_allowed));
+  if (!is_allowed) return absl::OkStatus();
   for (const auto& [budget, bytes] : charges) {
     budget->pending_bytes += bytes;
     budget->max_pending_bytes = std::max(budget->max_pending_bytes, bytes);

@@ -37,8 +37,8 @@ class PrefixBudgets final : public raft::ProposalScreen {
   void Loaded(const kv::ReadView& view);
   void Resized(std::string_view key, int64_t bytes);
 
-  // RESOURCE_EXHAUSTED with the prefix, or OK. Unless `done` is null, an admitted write counts as
-  // in flight until that is called.
+  // RESOURCE_EXHAUSTED with the prefix, or OK. An admitted write counts as in flight until `done`
+  // is called. Without `done`, the caller is not known yet, and the write passes.
   absl::Status Admit(const kv::ReadView& view, const kv::auth::Caller& caller,
                      const kv::Command& command, const WritePuts& puts,
                      LocalMember::ProposeDone* done);
@@ -66,7 +66,7 @@ class PrefixBudgets final : public raft::ProposalScreen {
 
   static Budget* Find(std::string_view key, std::span<Budget> among);
   Charges ChargesOf(const kv::ReadView& view, const WritePuts& puts, Count count);
-  absl::Status Check(const Charges& charges, Count count) const;
+  absl::Status Check(const Charges& charges, Count count, bool is_allowed) const;
   // Counts the entry as pending, unless it is new and does not fit.
   absl::Status AddPending(const kv::ReadView& view, raft::Index index, std::string_view payload,
                           bool is_new);

@@ -377,8 +377,9 @@ TEST_F(SpaceSharingTest, AdmitsAsMuchOfABurstThroughAllMembersAsFitsTheBudget) {
 TEST_F(SpaceSharingTest, KeepsABudgetThatTheLeaderLacks) {
   for (size_t limited = 0; limited < 3; ++limited) {
     Start([](MemberOptions& options) { options.prefix_budgets.clear(); });
-    cluster_.member(limited).Configure(
-        [](MemberOptions& options) { options.prefix_budgets = {{"a/", 100'000}}; });
+    cluster_.member(limited).Configure([](MemberOptions& options) {
+      options.prefix_budgets = {{"a/", 100'000}};
+    });
     RestartAll();
     std::vector<Outcome> outcomes;
     outcomes.reserve(30);
