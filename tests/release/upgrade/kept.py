@@ -161,6 +161,8 @@ class Member:
         leases = {}
         for lease in self.ask("lease/leases").get("leases", []):
             one = self.ask("lease/timetolive", ID=lease["ID"], keys=True)
+            if one.get("TTL") == "-1":  # it has expired since it was listed, as that of a member's earlier start does
+                continue
             keys = sorted(decoded(k) for k in one.get("keys", []))
             if one["grantedTTL"] != MEMBER_LEASE_TTL or not all(key.startswith("/registry/masterleases/") for key in keys):
                 leases[lease["ID"]] = {"granted": one["grantedTTL"], "keys": keys}
