@@ -126,6 +126,8 @@ class Recovery(ArchiveTest):
         self.cluster.stop()
         for i in range(3):
             shutil.rmtree(self.cluster.data_dir(i))
+        for i in range(3):
+            self.pintle("member", "start-empty", "--yes", member=i)
         self.cluster.start()
         self.wait_archived(put(self.cluster, "own"))
         self.cluster.stop()
