@@ -274,6 +274,7 @@ class Salvage(DamagedMemberTest):
         backups = []
         for key in ("foreign", "own"):
             shutil.rmtree(self.member.data_dir, ignore_errors=True)
+            self.command("member", "start-empty", "--yes")  # the earlier cluster has grown
             self.start()
             self.put(key + "1", "b1")
             self.delete("b")

@@ -96,7 +96,7 @@ class WrongStart(unittest.TestCase):
     def test_what_needs_more(self) -> None:
         self.refused([*self.flags(), "--api-listen-url=http://0.0.0.0:0"], "without TLS the API can only listen on loopback",
                      "use https")
-        self.refused(["--keyring=none"], "cannot read the keyring", "")
+        self.refused(["--keyring=none.keyring"], "cannot read the keyring", "")
         self.refused(self.flags(heartbeat_interval="500", election_timeout="600"), "should be at least as 5 times", "")
 
 
