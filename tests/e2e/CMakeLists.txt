@@ -27,8 +27,8 @@ set(short
   envtest undo_deletion)
 # The slowest, which would take .ci/run past its budget.
 set(slow
-  archive_series chart_pods cluster_setup disk_space etcdctl_commands faults_snapshots faults_storage isolation live_migration
-  replacing_data)
+  archive_series backup_places chart_pods cluster_setup disk_space etcdctl_commands faults_snapshots faults_storage isolation
+  live_migration replacing_data)
 
 set(needs pintle pintle-bench e2e_writer)
 set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter e2e_wrong_clock
