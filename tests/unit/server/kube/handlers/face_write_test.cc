@@ -1,6 +1,7 @@
 // Writes through the whole façade: create, update, patch, apply, status, scale, binding.
 #include <set>
 
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/unit/server/kube/harness.h"
 
