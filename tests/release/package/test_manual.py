@@ -79,7 +79,7 @@ class ManualTest(unittest.TestCase):
                                              "join-command", "web-ui", "snapshot", "archive", "history", "undo", "salvage",
                                              "inspect", "migrate", "rollback", "upgrade", "chart", "controllers", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
-        self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
+        self.assertEqual(self.complete("snapshot", ""), ["save", "status", "decrypt", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
         self.assertEqual(self.complete("snapshot", "status", "--write-out", "t"), ["table"])
         self.assertIn("--listen-peer-urls", self.complete("--listen"))
