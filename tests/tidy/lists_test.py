@@ -137,7 +137,7 @@ class FullCheck(unittest.TestCase):
         self.assertEqual(self.chosen(), ["guides"])
         self.git("mv", "deploy/chart/values.yaml", "LICENSE")
         self.git("commit", "-m", "second")
-        self.assertEqual(self.chosen("HEAD~"), ["guides", "chart"])
+        self.assertEqual(self.chosen("HEAD~"), ["slow", "guides", "chart"])
 
     def test_an_unknown_file_calls_for_every_part(self):
         self.write("something/new.cc")
