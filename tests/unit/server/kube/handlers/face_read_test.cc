@@ -384,7 +384,8 @@ TEST_F(FaceTest, WatchSendsBookmarksAndEnds) {
   auto watch = Watch(std::string(kMaps) + "?watch=1&allowWatchBookmarks=true&timeoutSeconds=90");
   watch->TakeFrames();
   Must(201, "POST", kPods, Pod("unrelated"));
-  executor_.Advance(absl::Seconds(61));
+  // The wait is a chain of timers, of which one Advance fires only the first.
+  for (int second = 0; second < 61; ++second) executor_.Advance(absl::Seconds(1));
   const std::vector<Json> frames = watch->TakeFrames();
   ASSERT_THAT(Texts(frames), ElementsAre("BOOKMARK"));
   EXPECT_EQ(frames[0]["object"]["kind"], "ConfigMap");
