@@ -1,4 +1,4 @@
-# Where the largest units are split, so that an edit of one source is rebuilt within a tenth of a cold build's time
+# Where the largest units are split, so that an edit of one source is quick to rebuild
 # (docs/decisions/0019-large-units.md). Each pattern makes one unit, and the remaining sources make another.
 #
 # Every further unit parses its headers and instantiates their templates again. So split only what tests/times shows to be
