@@ -42,10 +42,13 @@ void GrowthMonitor::AddCandidate(std::string_view root, int64_t bytes, Candidate
   if (candidate->second <= 0 || candidates.size() > kMaxRootCandidates) candidates.erase(candidate);
 }
 
-void GrowthMonitor::Restart(Candidates candidates) {
-  const base::MutexLock lock(mutex_);
-  is_tracking_ = false;
-  candidates_ = std::move(candidates);
+void GrowthMonitor::Restart(const kv::ReadView& view, Candidates candidates) {
+  {
+    const base::MutexLock lock(mutex_);
+    is_tracking_ = false;
+    candidates_ = std::move(candidates);
+  }
+  FindRoots(view);
 }
 
 void GrowthMonitor::TrackCandidate(std::string_view root, int64_t bytes) {
@@ -64,28 +67,34 @@ void GrowthMonitor::Track(std::string_view key, int64_t bytes) {
 }
 
 void GrowthMonitor::Tick(absl::Time now) {
-  if (quota_ > 0 && now >= next_root_search_) FindRoots(now);
+  if (quota_ > 0 && now >= next_root_search_) {
+    next_root_search_ = now + kPausePerProbe * FindRoots(*store_.view());
+    AgeIfDue(now);
+  }
   Review();
   shrink_.Tick(now);
 }
 
-void GrowthMonitor::FindRoots(absl::Time now) {
+int GrowthMonitor::FindRoots(const kv::ReadView& view) {
   std::set<std::string> candidates;
   {
     const base::MutexLock lock(mutex_);
     for (const auto& [root, bytes] : candidates_) candidates.insert(root);
   }
-  auto roots = std::make_shared<const KubernetesRoots>(
-      KubernetesRoots::Find(*store_.view(), std::move(candidates)));
-  next_root_search_ = now + kPausePerProbe * roots->probes;
-  const int64_t used = store_.size_bytes();
+  auto roots =
+      std::make_shared<const KubernetesRoots>(KubernetesRoots::Find(view, std::move(candidates)));
   const base::MutexLock lock(mutex_);
   roots_ = std::move(roots);
   has_roots_ = !roots_->prefixes.empty();
-  if (now >= next_aging_ && used < PercentOf(quota_, kBlockGrowthPercent)) {
-    next_aging_ = now + kAgingInterval;
-    Age(used);
-  }
+  return roots_->probes;
+}
+
+void GrowthMonitor::AgeIfDue(absl::Time now) {
+  const int64_t used = store_.size_bytes();
+  if (now < next_aging_ || used >= PercentOf(quota_, kBlockGrowthPercent)) return;
+  next_aging_ = now + kAgingInterval;
+  const base::MutexLock lock(mutex_);
+  Age(used);
 }
 
 void GrowthMonitor::Age(int64_t used) {
@@ -95,10 +104,11 @@ void GrowthMonitor::Age(int64_t used) {
 }
 
 void GrowthMonitor::Review() {
+  // The record comes first, or a block could be judged by the size from before it.
+  const std::shared_ptr<const SpaceRecord::State> now = record_.Get();
   const int64_t used = store_.size_bytes(), tracked_from = PercentOf(quota_, kTrackGrowthPercent);
   const bool tracks = has_roots() && used >= tracked_from;
   next_review_bytes_ = tracks ? used + quota_ / kNoiseShare : tracked_from;
-  const std::shared_ptr<const SpaceRecord::State> now = record_.Get();
   {
     const base::MutexLock lock(mutex_);
     const bool begins_or_ends = is_tracking_.exchange(tracks) != tracks;

@@ -25,8 +25,8 @@ class GrowthMonitor {
   // The possible roots, each with the bytes of its Namespace default.
   using Candidates = std::map<std::string, int64_t, std::less<>>;
   static void AddCandidate(std::string_view root, int64_t bytes, Candidates& candidates);
-  // The store has another content.
-  void Restart(Candidates candidates);
+  // The store has another content. Its blocks apply at once, so this cannot wait for a tick.
+  void Restart(const kv::ReadView& view, Candidates candidates);
   void Resized(std::string_view key, int64_t bytes) {
     if (const std::string_view root = RootOfDefaultNamespace(key); !root.empty())
       TrackCandidate(root, bytes);
@@ -48,7 +48,9 @@ class GrowthMonitor {
 
   void TrackCandidate(std::string_view root, int64_t bytes);
   void Track(std::string_view key, int64_t bytes);
-  void FindRoots(absl::Time now);
+  // Returns the number of probes that it took.
+  int FindRoots(const kv::ReadView& view);
+  void AgeIfDue(absl::Time now);
   void Review();
   void FollowBlocks(const std::shared_ptr<const SpaceRecord::State>& state)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -67,7 +67,7 @@ void SpaceSharing::Loaded(const kv::ReadView& view) {
     return true;
   });
   deps_.early_compactor.Loaded(history_bytes);
-  deps_.growth.Restart(std::move(candidates));
+  deps_.growth.Restart(view, std::move(candidates));
 }
 
 void SpaceSharing::Resized(std::string_view key, int64_t added_bytes, int64_t outdated_bytes) {
