@@ -51,11 +51,19 @@ bool EndsInRefutedTerm(const Standing& side, const Standing& other) {
   return other.refuted_term != raft::Term{} && side.last_term == other.refuted_term;
 }
 
+// `etcdctl member add` prints no token, so a member that has joined may lack its cluster's. Its
+// settings then give the ID of no initial member.
+uint64_t KnownTokenOf(const Standing& side) {
+  const bool is_left_out =
+      side.token == kDefaultToken && std::ranges::none_of(side.listed, &Standing::Listed::is_founder);
+  return is_left_out ? kUnknownToken : side.token;
+}
+
 // The ID of a member that had joined follows from no settings, so its restore gives it another.
 bool HasTakenPlaceOf(const Standing& restored, const Standing& source, uint64_t id) {
   const auto old = std::ranges::find(source.listed, id, &Standing::Listed::id);
   return old != source.listed.end() && old->address != 0 &&
-         !IsNewToken(restored.token, source.token) &&
+         !IsNewToken(restored.token, KnownTokenOf(source)) &&
          std::ranges::any_of(restored.listed, [&](const Standing::Listed& each) {
            return each.is_founder && each.address == old->address;
          });

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "proto/pintle/peer.pb.h"
+#include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/peer_codec.h"
 #include "server/replica/previous_release/timeline_writes.h"
 #include "server/replica/timelines/meeting.h"
@@ -313,6 +314,21 @@ TEST(AreRelated, ARestoreWithAnotherTokenIsAClusterOfItsOwn) {
   EXPECT_TRUE(AreRelated(restored, Original()) && AreRelated(Original(), restored));
   restored.member.id = 11;
   EXPECT_FALSE(AreRelated(restored, Original()) || AreRelated(Original(), restored));
+}
+
+TEST(AreRelated, ATokenThatAJoinedMemberLacksIsNotNew) {
+  Standing restored = RecoveredAlone();
+  restored.cluster_id = 8;
+  restored.timeline.former_cluster = 7;
+  restored.member.id = 11;
+  restored.listed = {{.id = 11, .address = 101, .is_founder = true}};
+  restored.token = 1234;
+  Standing joined = Original();
+  joined.listed = {{.id = 1, .address = 101}, {.id = 2, .address = 102}};
+  joined.token = kDefaultToken;
+  EXPECT_TRUE(AreRelated(restored, joined));
+  joined.listed.front().is_founder = true;  // so the cluster does have the default token
+  EXPECT_FALSE(AreRelated(restored, joined));
 }
 
 TEST(StandingFile, SavesTheLastCommitButNotEachOneOfALightLoad) {
