@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <string_view>
 
 #include "absl/strings/str_format.h"
@@ -23,11 +24,14 @@ std::vector<std::string> GrownMarkerPaths(const Config& config) {
   if (!config.keyring.empty()) paths.push_back(GrownMarkerPath(config));
   paths.push_back(data_dir + ".grown");
   const char* const listed = std::getenv("STATE_DIRECTORY");
-  const std::vector<std::string> directories =
+  std::vector<std::string> directories =
       absl::StrSplit(listed == nullptr ? "" : listed, ':', absl::SkipEmpty());
+  // Under kubeadm, this is the container's only other volume.
+  if (const std::string& key = config.peer_tls.key_file; !key.empty())
+    directories.push_back(std::filesystem::path(storage::AbsolutePath(key)).parent_path());
   for (const std::string& directory : directories) {
-    // One unit may start several members.
-    if (storage::AbsolutePath(directory) != data_dir)
+    // Several members may share the directory.
+    if (!(storage::AbsolutePath(directory) + "/").starts_with(data_dir + "/"))
       paths.push_back(absl::StrFormat("%s/%016x.grown", directory, base::Hash64(data_dir, 0)));
   }
   return paths;

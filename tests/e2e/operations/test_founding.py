@@ -12,6 +12,7 @@ from tests.lib import http1
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
+from tests.lib.pki import Authority
 from tests.lib.processes import BINARY, Process, free_ports, main, pintle, temporary_directory
 
 WAITING = "waiting to found a cluster"
@@ -378,6 +379,18 @@ class FirstMember(Grown):
         self.start(0, wait=False, env=env)
         wait_for("the marker", lambda: list(Path(state).glob("*.grown")))
         self.lose_disk(env=env).process.wait_for_log(state)
+
+    def test_it_remembers_beside_its_peer_key_as_in_kubeadms_container(self):
+        authority = Authority(self.directory, "pki")
+        certificate = authority.sign("peer", "peer")
+        self.add()
+        self.stop(0, 1)
+        self.flags[0] += [f"--peer-cert-file={certificate[0]}", f"--peer-key-file={certificate[1]}"]
+        self.start(0, wait=False)
+        marker = wait_for("the marker", lambda: list(Path(certificate[1]).parent.glob("????????????????.grown")))[0]
+        self.stop(0)
+        Path(self.members[0].data_dir + ".grown").unlink()
+        self.lose_disk().process.wait_for_log(str(marker))
 
 
 class RestoredMembers(Grown):
