@@ -479,6 +479,11 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
     base::AddErrors(errors, read.status());
     if (read.ok()) ApplyKeyring(config, keys.emplace(*std::move(read)));
   }
+  // The chart names the keyring for every installation, since it cannot see whether that has a key.
+  // An upgraded one keeps its archive as it is.
+  if (keys && keys->archive_keys.empty() && config.archive.key_file == config.keyring &&
+      !variables["PINTLE_STATEFUL_SET"].empty())
+    config.archive.key_file.clear();
   if (!config.api_enabled) config.api_listen_urls.clear();
   base::AddErrors(errors, FillInAndCheck(config, !line.config_file.empty()));
   base::AddErrors(errors, UseJoinRecord(config, keys));

@@ -137,9 +137,6 @@ void ApplyKeyring(Config& config, const keyring::Keyring& keyring) {
   if (config.initial_cluster_token == defaults.initial_cluster_token) {
     config.initial_cluster_token = keyring.cluster_token;
   }
-  // The chart sets this for every installation, and an upgraded one keeps its archive as it is.
-  if (config.archive.key_file == config.keyring && keyring.archive_keys.empty())
-    config.archive.key_file.clear();
 }
 
 std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string& stem) {

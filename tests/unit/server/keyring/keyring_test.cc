@@ -115,11 +115,12 @@ TEST_F(KeyringTest, RotatesItsArchiveKeyAndKeepsTheOldOne) {
   EXPECT_FALSE(archive::Keys::Read(Write(R"({"pintle-keyring":3,"archive-keys":[]})")).ok());
 }
 
-TEST_F(KeyringTest, LeavesTheArchiveUnencryptedIfItIsFromAnEarlierRelease) {
+TEST_F(KeyringTest, LeavesOnlyTheChartsArchiveUnencryptedIfItIsFromAnEarlierRelease) {
   Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
-  const auto key_file = [this](const Keyring& own) {
+  const auto key_file = [this](const Keyring& own, const std::string& stateful_set = "store") {
     const std::string path = Write(ToText(own));
-    return ParseCommandLine({"--keyring=" + path, "--archive=/a", "--archive-key-file=" + path}, {})
+    return ParseCommandLine({"--keyring=" + path, "--archive=/a", "--archive-key-file=" + path},
+                            {"PINTLE_STATEFUL_SET=" + stateful_set})
         .value()
         .config.archive.key_file;
   };
@@ -127,6 +128,7 @@ TEST_F(KeyringTest, LeavesTheArchiveUnencryptedIfItIsFromAnEarlierRelease) {
   keyring.archive_keys.clear();
   for (const Keyring& step : StepsOfRotation(keyring)) {
     EXPECT_EQ(key_file(step), "");
+    EXPECT_NE(key_file(step, ""), "");
     EXPECT_TRUE(archive::Keys::Read(Write(ToText(step))).value().all.empty());
   }
 }
