@@ -170,7 +170,7 @@ absl::StatusOr<std::string> Flatten(const FileSetting& setting) {
       return ErrorInLine(item.line, setting.spelled() + ": expected a list of values");
     // An item of a sequence is one name. Split at its comma, "Doe, John" would admit two others.
     const bool is_one_name = setting.flag->name == "api-requestheader-allowed-names" &&
-                             item.text().find_first_of(" ';") != std::string_view::npos;
+                             item.text().find_first_of(", ';") != std::string_view::npos;
     if (is_one_name && Contains(item.text(), ","))
       return ErrorInLine(item.line, setting.spelled() + ": a name cannot have a comma");
     pieces.push_back(is_one_name ? StrCat("\"", item.text(), "\"") : std::string(item.text()));

@@ -135,7 +135,8 @@ TEST_F(SettingValues, AnItemOfASequenceIsNeverTwoNames) {
   const std::string key = "api-requestheader-allowed-names: ";
   EXPECT_THAT(ReadFile(key + "[\"Bob's\"]").value().api.requestheader_allowed_names,
               ElementsAre("Bob's"));
-  EXPECT_THAT(ReadFile(key + "['Doe, John']").status().ToString(), HasSubstr("comma"));
+  for (const char* list : {"['Doe, John']", "['Doe,John']"})
+    EXPECT_THAT(ReadFile(key + list).status().ToString(), HasSubstr("comma"));
 }
 
 // etcd 3.5.30 reads these values so.
