@@ -241,6 +241,7 @@ absl::Status ApplyBytes(Config& config, const std::string& bytes) {
     return ErrorInLine(root.line, "expected a YAML map of flag names to values");
   std::vector<FileSetting> settings;
   PINTLE_RETURN_IF_ERROR(CollectSettings(root, "", settings));
+  config.is_file_empty = settings.empty();
   return ApplySettings(config, settings);
 }
 

@@ -8,10 +8,8 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "base/text_file.h"
 #include "server/startup/proc.h"
 #include "server/storage/layout.h"
 
@@ -75,14 +73,6 @@ absl::Status CheckBitnamiVolume(storage::FileSystem& files, const Config& config
                        "Run the member as the owner of that directory, or unmount it.");
 }
 
-// Each setting has a colon after its key.
-bool HasNoSettings(const std::string& path) {
-  const std::vector<std::string> lines =
-      absl::StrSplit(base::ReadTextFile(path).value_or(""), '\n');
-  return std::ranges::none_of(
-      lines, [](const std::string& line) { return line.find(':') < line.find('#'); });
-}
-
 // Several members may share any other working directory, each in its <name>.etcd, as in etcd.
 absl::Status CheckDefaultDirectory(storage::FileSystem& files, const Config& config,
                                    const Surroundings& around) {
@@ -94,8 +84,7 @@ absl::Status CheckDefaultDirectory(storage::FileSystem& files, const Config& con
     if (directory != here && (config.file.empty() || config.name != Config().name)) continue;
     if (const auto found = FindMember(files, directory)) return ErrBesideData(config, *found);
   }
-  if (here == around.root + kPackagedDirectory && !config.file.empty() &&
-      HasNoSettings(config.file))
+  if (here == around.root + kPackagedDirectory && config.is_file_empty)
     return ErrNeedsDataDir(config, config.file + " has no settings");
   std::vector<std::string> volumes = around.image_volumes;
   if (files.Exists(around.root + kBitnamiVolume)) volumes.push_back(around.root + kBitnamiVolume);

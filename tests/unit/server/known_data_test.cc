@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/advice.h"
+#include "server/config/config_file.h"
 
 namespace pintle::server {
 namespace {
@@ -97,9 +98,11 @@ TEST_F(KnownDataTest, RefusesSettingsThatLostTheNameOrAMigratedDirectory) {
 
 TEST_F(KnownDataTest, RefusesTheServicesEmptiedFileWhereverTheDataIs) {
   config_.file = Write("etc/pintle/pintle.yaml", "# only a comment\n");
+  ASSERT_TRUE(ApplyConfigFile(config_, config_.file).ok());
   EXPECT_THAT(StartIn("var/lib/pintle/"), HasSubstr("pintle.yaml has no settings"));
   EXPECT_EQ(StartIn("home/"), "");
   Write("etc/pintle/pintle.yaml", "name: default\n");
+  ASSERT_TRUE(ApplyConfigFile(config_, config_.file).ok());
   EXPECT_EQ(StartIn("var/lib/pintle/"), "");
 }
 
