@@ -22,6 +22,12 @@ using KeysOfLease = absl::FunctionRef<std::vector<std::string>(LeaseId)>;
 absl::Status Authorize(const AuthState& state, const Caller& caller, const Command& command,
                        KeysOfLease keys_of);
 
+// For a check before the proposal, which leaves the keys of leases to apply.
+inline absl::Status AuthorizeEarly(const AuthState& state, const Caller& caller,
+                                   const Command& command) {
+  return Authorize(state, caller, command, [](LeaseId) { return std::vector<std::string>(); });
+}
+
 absl::Status AuthorizeTxn(const AuthState& state, const Caller& caller, const TxnRequest& request,
                           KeysOfLease keys_of);
 

@@ -107,7 +107,7 @@ struct MemberCounters {
   // The replica thread.
   base::Counter late_heartbeats;  // of a leader, behind their time by more than one interval
   base::Counter reads_failed;     // linearizable ones, not confirmed in time
-  base::Counter reads_repeated;   // rounds of them that had to be begun again
+  base::Counter reads_repeated;   // new leaders that were seen while such reads waited
   std::atomic<int64_t> content_compared_ns{0};  // by the member's clock; 0: never
   PeerCounts peers;
   // The snapshot thread.

@@ -96,18 +96,22 @@ CostCheck::CostCheck(const kv::Store& store, int64_t memory_limit_bytes, const P
       peers_(peers),
       max_plan_bytes_(std::max(memory_limit_bytes / 16, kMinPlanBudgetBytes)) {}
 
-absl::Status CostCheck::CheckPeers(const kv::ReadView& view, const kv::Command& command) const {
+absl::StatusOr<int64_t> CostCheck::CheckAllMembers(const kv::ReadView& view,
+                                                   const kv::Command& command) const {
+  // The peer comes first, since the advice in its error then holds for both. Only this member
+  // builds a response, so it may still lack the memory.
   const std::optional<PeerMemory::Limit> lowest = peers_.Lowest();
-  if (!lowest) return absl::OkStatus();
-  absl::Status status = kv::CheckApplyCost(view, command, lowest->bytes);
-  if (status.ok() || status == kv::ErrTxnReadsTooMuch()) return status;
-  return {status.code(), absl::StrFormat("%s (member %x has the lowest limit, %d MiB)",
-                                         status.message(), lowest->member, lowest->bytes >> 20)};
+  const absl::Status status =
+      lowest ? kv::CheckApplyCost(view, command, lowest->bytes) : absl::OkStatus();
+  if (status.ok()) return view.CheckCost(command);
+  if (status == kv::ErrTxnReadsTooMuch()) return status;
+  return absl::Status(status.code(),
+                      absl::StrFormat("%s (member %x has the lowest limit, %d MiB)",
+                                      status.message(), lowest->member, lowest->bytes >> 20));
 }
 
 bool CostCheck::Fits(const kv::Command& command) const {
-  const std::shared_ptr<const kv::ReadView> view = store_.view();
-  return CheckPeers(*view, command).ok() && view->CheckCost(command).ok();
+  return CheckAllMembers(*store_.view(), command).ok();
 }
 
 absl::StatusOr<int64_t> CostCheck::PlanBytesOf(const kv::auth::Caller& caller, RequestKind kind,
@@ -115,13 +119,10 @@ absl::StatusOr<int64_t> CostCheck::PlanBytesOf(const kv::auth::Caller& caller, R
   const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   if (!command.ok()) return 0;  // apply rejects it
   const std::shared_ptr<const kv::ReadView> view = store_.view();
-  // The peer comes first, since the advice in its error then holds for both.
-  const absl::Status of_peers = CheckPeers(*view, *command);
-  absl::StatusOr<int64_t> bytes = of_peers.ok() ? view->CheckCost(*command) : of_peers;
+  absl::StatusOr<int64_t> bytes = CheckAllMembers(*view, *command);
   if (bytes.ok()) return bytes;
   // The error must not tell a caller about keys that it has no permission for.
-  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
-  const absl::Status allowed = Authorize(view->auth(), caller, *command, no_keys);
+  const absl::Status allowed = AuthorizeEarly(view->auth(), caller, *command);
   return allowed.ok() ? bytes.status() : allowed;
 }
 

@@ -34,7 +34,9 @@ class CostCheck {
  private:
   absl::StatusOr<int64_t> PlanBytesOf(const kv::auth::Caller& caller, RequestKind kind,
                                       std::string_view body) const;
-  absl::Status CheckPeers(const kv::ReadView& view, const kv::Command& command) const;
+  // As ReadView::CheckCost.
+  absl::StatusOr<int64_t> CheckAllMembers(const kv::ReadView& view,
+                                          const kv::Command& command) const;
 
   const kv::Store& store_;
   const PeerMemory& peers_;

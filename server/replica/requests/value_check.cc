@@ -45,8 +45,7 @@ absl::Status ValueCheck::Check(const kv::auth::Caller& caller, RequestKind kind,
   const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   if (!command.ok()) return absl::OkStatus();
   const std::shared_ptr<const kv::ReadView> view = deps_.store.view();
-  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
-  if (view->unknown_through() == 0 && !Authorize(view->auth(), caller, *command, no_keys).ok())
+  if (view->unknown_through() == 0 && !AuthorizeEarly(view->auth(), caller, *command).ok())
     return absl::OkStatus();
   return view->CheckNeededValues(*command, max_bytes);
 }

@@ -50,8 +50,7 @@ class WritePuts {
 // rejected meanwhile.
 inline bool MayWrite(const kv::ReadView& view, const kv::auth::Caller& caller,
                      const kv::Command& command) {
-  const auto no_keys = [](kv::LeaseId) { return std::vector<std::string>(); };
-  return Authorize(view.auth(), caller, command, no_keys).ok();
+  return AuthorizeEarly(view.auth(), caller, command).ok();
 }
 
 }  // namespace pintle::server::replica
