@@ -133,8 +133,14 @@ bool S3Client::BackOff(int attempt, absl::Duration at_least) {
                                std::uniform_real_distribution(0.5, 1.0)(jitter_);
   const auto end =
       base::CondVar::Clock::now() + absl::ToChronoMilliseconds(std::max(pause, at_least));
-  while (!is_cancelled_ && cancelled_.WaitUntil(mutex_, end)) continue;
-  return !is_cancelled_;
+  // A signal handler cannot wake this thread.
+  constexpr std::chrono::milliseconds kPollInterval(200);
+  while (!is_cancelled_ && (location_.is_interrupted == nullptr || !location_.is_interrupted())) {
+    const auto now = base::CondVar::Clock::now();
+    if (now >= end) return true;
+    cancelled_.WaitUntil(mutex_, std::min(end, now + kPollInterval));
+  }
+  return false;
 }
 
 void S3Client::Announce(const std::string& error, absl::Duration retry_time) {

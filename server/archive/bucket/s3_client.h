@@ -52,7 +52,7 @@ class S3Client {
   // Returns when the outage began.
   absl::Time NoteOutage();
   void NoteSuccess();
-  // False: cancelled.
+  // False: cancelled or interrupted.
   bool BackOff(int attempt, absl::Duration at_least);
   void Announce(const std::string& error, absl::Duration retry_time);
 

@@ -150,8 +150,13 @@ bool Confirm(const std::string& question) {
   return answer == "y" || answer == "yes";
 }
 
+namespace {
+volatile std::sig_atomic_t interrupted = 0;
+}  // namespace
+
+bool HasDeferredSignal() { return interrupted != 0; }
+
 bool Interrupted() {
-  static volatile std::sig_atomic_t interrupted = 0;
   static const bool kInstalled = [] {
     struct sigaction action {};
     action.sa_handler = [](int) { interrupted = 1; };
@@ -159,7 +164,7 @@ bool Interrupted() {
     for (const int number : {SIGINT, SIGTERM, SIGHUP}) sigaction(number, &action, nullptr);
     return std::signal(SIGPIPE, SIG_IGN) != SIG_ERR;
   }();
-  return kInstalled && interrupted != 0;
+  return kInstalled && HasDeferredSignal();
 }
 
 }  // namespace pintle::server::cli

@@ -31,5 +31,7 @@ bool Confirm(const std::string& question);
 
 // From the first call on, a first signal asks for a clean end, and a second ends the process.
 bool Interrupted();
+// The same answer, without changing what a signal does.
+bool HasDeferredSignal();
 
 }  // namespace pintle::server::cli

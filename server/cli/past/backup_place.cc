@@ -97,6 +97,7 @@ absl::StatusOr<BackupPlace> BackupPlace::At(const PastSource& source) {
   archive::Location location = LocationOf(source);
   location.url = UrlOfPrefix(place);
   location.max_retry_after = absl::Minutes(15);
+  location.is_interrupted = HasDeferredSignal;
   PINTLE_ASSIGN_OR_RETURN(place.s3, archive::OpenS3Bucket(location));
   return place;
 }

@@ -17,7 +17,7 @@ from tests.e2e.undo.faulty_s3 import CUT, FaultyS3, Handler
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
-from tests.lib.processes import BINARY, ROOT, main, pintle, run, temporary_directory
+from tests.lib.processes import BINARY, ROOT, Process, main, pintle, run, temporary_directory
 
 OLD = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
 LONGER_THAN_A_STALL = 28  # other requests end after 20 seconds below 1 KiB/s, averaged over 5 seconds
@@ -274,6 +274,20 @@ class PlacesTest(unittest.TestCase):
         with mock.patch.object(Handler, "do_PUT", ask_for_pause):
             self.assertIn("retrying for up to 15m", self.save(self.url("x.db")).stderr)
         self.assertEqual([method for method, _ in self.s3.requests], 3 * ["PUT"])
+
+    def test_a_signal_ends_such_a_pause(self):
+        def ask_for_pause(handler):
+            handler.respond = lambda *_: Handler.respond(handler, 503, b"", {"Retry-After": "600"})
+            handler.serve()
+
+        self.member.start()
+        save = Process("save", self.folder, [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url])
+        self.addCleanup(save.stop, signal.SIGKILL)
+        with mock.patch.object(Handler, "do_PUT", ask_for_pause):
+            save.start(self.env)
+            save.wait_for_log("retrying for up to 15m")
+            os.kill(save.pid(), signal.SIGTERM)
+            wait_for("the backup to end", lambda: not save.pid())
 
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
