@@ -3,8 +3,8 @@
 // were added (docs/decisions/0039-founding.md).
 //
 // It must outlast the data directory, so it is kept in each of these places that can be written:
-// beside the keyring, beside the data directory, and in the state directories of a systemd unit.
-// Blocks; any thread.
+// beside the keyring, the data directory and the peer key, and in the state directories of a
+// systemd unit. Blocks; any thread.
 #pragma once
 
 #include <functional>
