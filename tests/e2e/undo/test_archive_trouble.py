@@ -59,6 +59,7 @@ class Trouble(Archived, unittest.TestCase):
         self.cluster.stop()
         self.s3.cold = (old,)
         shutil.rmtree(self.cluster.data_dir(0))
+        self.pintle("member", "start-empty", "--yes")
         self.cluster.start()
         self.archive_a_write()
         series = self.wait_archived(1)["series"]

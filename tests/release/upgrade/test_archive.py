@@ -110,6 +110,7 @@ class MixedArchiveTest(ArchiveTest):
         old = self.start_with_previous()
         self.cluster.stop()
         shutil.rmtree(self.cluster.data_dir(0))
+        self.pintle("member", "start-empty", "--yes")
         self.switch(BINARY)
         revision = [put(self.cluster, "key") for _ in range(3)][-1]
         self.assert_previous_release_fails(self.wait_archived(revision)["series"], now(), str(revision))
