@@ -314,7 +314,10 @@ class ClusterSetup(HostsTest):
             host.process.stop()
             for name in ("data", "wal"):
                 shutil.rmtree(host.directory / name)
-            self.assertIn("no list of initial members", run(*host.process.arguments, check=False).stderr)
+        for host in (m1, m2):  # their keyring lists m1, and the one that a token fetches lists nobody
+            host.process.start()
+            host.process.wait_for_log("shows that this member's cluster has grown")
+        self.assertIn("no list of initial members", run(*m3.process.arguments, check=False).stderr)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_killed_command_can_be_repeated(self):

@@ -272,6 +272,7 @@ class FaultTest(Machine):
                          ["fixtures"])
         self.other.stop(signal.SIGKILL)
         shutil.rmtree(self.other.data_dir)
+        Path(self.other.data_dir + ".grown").unlink(missing_ok=True)  # or it would found no cluster
         self.other.start()
         if self.lost:
             self.given_lost_member()
