@@ -41,7 +41,7 @@ class Row:
 ROWS = {
     "restore": Row("snapshot restore backup.db {config}", "backup", "by_value"),
     "restore_of_migrated": Row("snapshot restore backup.db --no-backup {config}", "etcd backup", "by_value"),
-    "restore_from_archive": Row("snapshot restore archive --no-backup {config}", "archive", "by_value"),
+    "restore_from_archive": Row("snapshot restore archive --no-backup --accept-data-loss {config}", "archive", "by_value"),
     "restore_to_new_directory": Row("snapshot restore backup.db {target}", "backup no_data", "by_new_directory"),
     "restore_to_empty_directory": Row("snapshot restore backup.db {target}", "backup empty", "by_new_directory"),
     "add": Row("member add {config}", "data cluster", "by_membership"),
