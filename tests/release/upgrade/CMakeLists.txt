@@ -4,8 +4,11 @@ if(NOT PINTLE_BENCH OR NOT TARGET pintle)
 endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/test_data.py)
-# The first run of these builds the previous release.
-pintle_process_test(upgrade_rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE COMMAND ${here}/run)
+set(rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE)
+# Its first run builds release 1.3.0.
+pintle_process_test(upgrade_rolling ${rolling} COMMAND ${here}/run)
+# The first run of these builds release 1.2.0.
+pintle_process_test(upgrade_from_1_2 ${rolling} COMMAND ${here}/run --from 80c55c04)
 pintle_process_test(upgrade_level LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_feature_level.py)
 pintle_process_test(upgrade_peers LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_peer_protocol.py)
 pintle_process_test(upgrade_archive LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_archive.py)

@@ -10,9 +10,11 @@ import sys
 from tests.lib.processes import ROOT, fetch_etcd
 
 # Oldest first. Their data opens in every later version.
-RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04")
-# Only its members run beside those of this version, and can take over again.
+RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04", "a7255eb1")
+# 1.3.0. It has this version's feature level, so its members can always take over again.
 PREVIOUS = RELEASES[-1]
+# 1.2.0, the oldest whose members run beside those of this version. They can take over again until the level rises to 6.
+LAST_OF_LEVEL_5 = "80c55c04"
 
 
 def build(folder: str, *targets: str, options: tuple[str, ...] = ()) -> None:

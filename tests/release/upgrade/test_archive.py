@@ -1,6 +1,6 @@
-"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both wrote.
+"""Release 1.2.0 restores, verifies and continues an archive with key indexes, and this build reads what both wrote.
 
-Once the feature level has risen, the previous release fails on that archive.
+Once the feature level has risen, 1.2.0 fails on that archive.
 """
 
 import re
@@ -29,7 +29,7 @@ class MixedArchiveTest(ArchiveTest):
         wait_for("a key index", written)
 
     def test_there_and_back(self) -> None:
-        old, key = released.binary(released.PREVIOUS), f"--archive-key-file={new_key(self.folder)}"
+        old, key = released.binary(released.LAST_OF_LEVEL_5), f"--archive-key-file={new_key(self.folder)}"
         self.cluster = self.new_cluster(1, [f"--archive={self.archive}", key])
         self.switch(old)  # a cluster that this build founds is beyond that release
         self.switch(BINARY)
@@ -55,7 +55,7 @@ class MixedArchiveTest(ArchiveTest):
 
     def export_with_previous(self, *flags: str) -> bool:
         backup = f"{self.folder}/{time.monotonic_ns()}.db"
-        return run(released.binary(released.PREVIOUS), "archive", "export", backup, f"--from={self.archive}", *flags,
+        return run(released.binary(released.LAST_OF_LEVEL_5), "archive", "export", backup, f"--from={self.archive}", *flags,
                    check=False).returncode == 0
 
     def assert_previous_release_fails(self, series: str, *points: str) -> None:
@@ -66,7 +66,7 @@ class MixedArchiveTest(ArchiveTest):
     def start_with_previous(self) -> str:
         """Returns the series."""
         self.cluster = self.new_cluster(1, [f"--archive={self.archive}"])
-        self.switch(released.binary(released.PREVIOUS))
+        self.switch(released.binary(released.LAST_OF_LEVEL_5))
         self.wait_archived(1)
         return self.wait_archived(put(self.cluster, "key", "value-1"))["series"]
 
@@ -77,7 +77,7 @@ class MixedArchiveTest(ArchiveTest):
         states = {put(self.cluster, "key", "value-2"): pairs(self.cluster)}
         self.wait_archived(max(states))
         restored = self.new_cluster()
-        run(released.binary(released.PREVIOUS), "snapshot", "restore", str(self.archive), "--",
+        run(released.binary(released.LAST_OF_LEVEL_5), "snapshot", "restore", str(self.archive), "--",
             *restored.members[0].arguments[1:])
         restored.start()
         self.assertEqual(pairs(restored), pairs(self.cluster))

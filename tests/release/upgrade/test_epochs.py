@@ -1,4 +1,4 @@
-"""Disks that are rolled back to before the feature level rose, or to the previous release, have no epochs to compare."""
+"""Disks that are rolled back to before the feature level rose, or to release 1.2.0, have no epochs to compare."""
 
 from tests.e2e.operations import two_histories as histories
 from tests.e2e.undo.archived_cluster import ArchiveTest
@@ -10,7 +10,7 @@ from tests.release.upgrade import released
 class EpochsTest(ArchiveTest):
     def setUp(self) -> None:
         super().setUp()
-        self.previous = released.binary(released.PREVIOUS)
+        self.previous = released.binary(released.LAST_OF_LEVEL_5)
         self.cluster = self.new_cluster(3)
         for program in (self.previous, BINARY):
             self.cluster.stop()

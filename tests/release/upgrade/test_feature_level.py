@@ -1,4 +1,4 @@
-"""`pintle upgrade hold` and `finish`, what `pintle status` says, and whether the previous release opens what this one wrote."""
+"""`pintle upgrade hold` and `finish`, what `pintle status` says, and whether release 1.2.0 opens what this one wrote."""
 
 import json
 import os
@@ -19,7 +19,7 @@ DAY = 24 * 3600
 
 
 def previous() -> str:
-    return released.binary(released.PREVIOUS)
+    return released.binary(released.LAST_OF_LEVEL_5)
 
 
 def crc32c(data: bytes) -> int:

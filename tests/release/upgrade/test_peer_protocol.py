@@ -1,4 +1,4 @@
-"""Each request between members works from this release to the previous one, and the other way.
+"""Each request between members works from this release to 1.2.0, and the other way.
 
 The cluster has one member of each, so no third can respond in their place."""
 
@@ -16,7 +16,7 @@ DIRECTIONS = ((OLD, NEW), (NEW, OLD))
 
 
 def program_of(member):
-    return BINARY if member == NEW else released.binary(released.PREVIOUS)
+    return BINARY if member == NEW else released.binary(released.LAST_OF_LEVEL_5)
 
 
 class PreviousCluster(EtcdCluster):

@@ -1,4 +1,4 @@
-"""The previous release refuses a data directory of the newest feature level, wherever the member list is, and harms nothing."""
+"""Release 1.2.0 refuses a data directory of the newest feature level, wherever the member list is, and harms nothing."""
 
 import json
 import signal
@@ -33,7 +33,7 @@ class RefusalTest(unittest.TestCase):
         return ",".join(f"{member.name}={member.peer_url}" for member in members)
 
     def assert_refused(self, member: Member, message: str, *flags: str) -> None:
-        done = run(*member.command(*flags, program=released.binary(released.PREVIOUS)), check=False)
+        done = run(*member.command(*flags, program=released.binary(released.LAST_OF_LEVEL_5)), check=False)
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr, message + ".*newer version")
 
@@ -58,7 +58,7 @@ class RefusalTest(unittest.TestCase):
         directory = temporary_directory(self.addCleanup)
         pintle("certs", "--shared", cwd=directory)
         keyring = Path(directory, "keyring")
-        issue = released.binary(released.PREVIOUS), "certs", f"--keyring={keyring}", "--user=jo"
+        issue = released.binary(released.LAST_OF_LEVEL_5), "certs", f"--keyring={keyring}", "--user=jo"
         self.assertIn("newer version", run(*issue, cwd=directory, check=False).stderr)
         secrets = json.loads(keyring.read_text())
         keyring.write_text(json.dumps(secrets | {"pintle-keyring": 1, "member": "m1", "members": {"m1": ["10.0.0.1"]}}))

@@ -1,4 +1,4 @@
-"""Backups of the previous release have no epochs. A salvage uses them, but only for what they can share with the member."""
+"""Backups of release 1.2.0 have no epochs. A salvage uses them, but only for what they can share with the member."""
 
 import shutil
 
@@ -13,7 +13,7 @@ LOSSES = 3
 class SalvageSources(DamagedMemberTest):
     def previous_writes(self, *tags: str) -> str:
         """Returns the backup that follows them."""
-        self.member.start(*self.flags, program=released.binary(released.PREVIOUS))
+        self.member.start(*self.flags, program=released.binary(released.LAST_OF_LEVEL_5))
         self.put(*tags)
         backup = str(self.backup())
         self.member.stop()
