@@ -158,7 +158,7 @@ class LocalMember {
   virtual bool compacts_early() const { return false; }
 
   // "database space exceeded", and the alarm is on its way, when the request would take the store
-  // past its quota. etcd asks so before anything else; ProposeFor does, too.
+  // past its quota. etcd asks so before anything else. OK is not final: ProposeFor asks again.
   virtual absl::Status CheckRoom(RequestKind kind, std::string_view body) = 0;
 
   // Whether clients must say who they are, as far as is applied here. Costs one load.

@@ -119,7 +119,7 @@ void Member::LinearizableRead(ReadDone done) {
 }
 
 absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
-  return intake_.CheckRoom(kv::auth::Caller::Cluster(), kind, body, std::nullopt, nullptr);
+  return intake_.CheckRoom(kind, body);
 }
 
 void Member::ProposeEncrypted(std::string_view txn, bool is_terminating, ProposeDone done) {

@@ -34,8 +34,11 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
   // The limits are for what the client has sent.
   std::string_view sent = body;
   TakeAuthorNote(sent);
-  if (const absl::Status full = CheckRoom(caller, kind, sent, is_terminating, &done); !full.ok())
-    return done(full);
+  absl::Status room = deps_.space_sharing.Concerns(sent.size())
+                          ? deps_.space_sharing.Admit(caller, kind, sent, is_terminating, done)
+                          : absl::OkStatus();
+  if (room.ok()) room = deps_.disk_space.Check(kind, sent);
+  if (!room.ok()) return done(room);
   if (BytesInEtcdsLog(deps_.options.member_id, caller, kind, sent.size()) >
       deps_.options.max_request_bytes)
     return done(ErrRequestTooLarge());

@@ -46,12 +46,11 @@ class RequestIntake {
   using ProposeDone = LocalMember::ProposeDone;
   void Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                ProposeDone done, std::optional<bool> is_terminating = {});
-  // As SpaceSharing::Admit, and then the quota, since what the first rejects must raise no alarm.
-  absl::Status CheckRoom(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
-                         std::optional<bool> is_terminating, ProposeDone* done) {
-    if (deps_.space_sharing.Concerns(body.size()))
-      PINTLE_RETURN_IF_ERROR(deps_.space_sharing.Admit(caller, kind, body, is_terminating, done));
-    return deps_.disk_space.Check(kind, body);
+  // As LocalMember::CheckRoom. What a block or a budget rejects must raise no alarm, and their
+  // errors depend on the caller, so such a request is left to Propose.
+  absl::Status CheckRoom(RequestKind kind, std::string_view body) {
+    return deps_.space_sharing.Concerns(body.size()) ? absl::OkStatus()
+                                                     : deps_.disk_space.Check(kind, body);
   }
 
   // Without `wait_for_apply`, it only confirms the leader, and the view may be older.

@@ -67,8 +67,7 @@ void PrefixBudgets::Resized(std::string_view key, int64_t bytes) {
 
 absl::Status PrefixBudgets::Admit(const kv::ReadView& view, const kv::auth::Caller& caller,
                                   const kv::Command& command, const WritePuts& puts,
-                                  LocalMember::ProposeDone* done) {
-  if (done == nullptr) return absl::OkStatus();
+                                  LocalMember::ProposeDone& done) {
   Charges charges = ChargesOf(view, puts, Count::kAlsoOwn);
   if (charges.empty()) return absl::OkStatus();
   const bool is_allowed = MayWrite(view, caller, command);
@@ -76,7 +75,7 @@ absl::Status PrefixBudgets::Admit(const kv::ReadView& view, const kv::auth::Call
   PINTLE_RETURN_IF_ERROR(Check(charges, Count::kAlsoOwn, is_allowed));
   if (!is_allowed) return absl::OkStatus();
   for (const auto& [budget, bytes] : charges) budget->own_bytes += bytes;
-  *done = [charges = std::move(charges), next = std::move(*done)](auto applied) mutable {
+  done = [charges = std::move(charges), next = std::move(done)](auto applied) mutable {
     for (const auto& [budget, bytes] : charges) budget->own_bytes -= bytes;
     next(std::move(applied));
   };

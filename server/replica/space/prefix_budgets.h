@@ -38,10 +38,10 @@ class PrefixBudgets final : public raft::ProposalScreen {
   void Resized(std::string_view key, int64_t bytes);
 
   // RESOURCE_EXHAUSTED with the prefix, or OK. An admitted write counts as in flight until `done`
-  // is called. Without `done`, the caller is not known yet, and the write passes.
+  // is called.
   absl::Status Admit(const kv::ReadView& view, const kv::auth::Caller& caller,
                      const kv::Command& command, const WritePuts& puts,
-                     LocalMember::ProposeDone* done);
+                     LocalMember::ProposeDone& done);
   raft::Payload Screen(raft::EntryId id, raft::Payload payload) override;
   void AddTo(SpaceReport& report) const;
 

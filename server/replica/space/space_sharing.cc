@@ -83,7 +83,7 @@ int64_t SpaceSharing::UncountedBytes() const {
 
 absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kind,
                                  std::string_view body, std::optional<bool> is_terminating,
-                                 LocalMember::ProposeDone* done) {
+                                 LocalMember::ProposeDone& done) {
   if (kind != RequestKind::kPut && kind != RequestKind::kTxn) return absl::OkStatus();
   const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   if (!command.ok()) return absl::OkStatus();  // apply rejects it
@@ -97,10 +97,10 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   Charges charges;
   const base::MutexLock lock(mutex_);
   for (const auto& [key, put] : puts.by_key()) PINTLE_RETURN_IF_ERROR(Charge(write, put, charges));
-  if (done == nullptr || charges.empty() || !MayWrite(*write.view, caller, *command))
+  if (charges.empty() || !MayWrite(*write.view, caller, *command))
     return absl::OkStatus();
   for (const auto& [name, bytes] : charges) in_flight_[name] += bytes;
-  *done = [this, charges = std::move(charges), next = std::move(*done)](auto applied) mutable {
+  done = [this, charges = std::move(charges), next = std::move(done)](auto applied) mutable {
     for (const auto& [name, bytes] : charges) {
       const base::MutexLock held(mutex_);
       if ((in_flight_[name] -= bytes) == 0) in_flight_.erase(name);

@@ -35,10 +35,9 @@ class SpaceSharing final : public kv::SizeObserver {
   bool Concerns(size_t bytes) const {
     return !deps_.budgets.empty() || (deps_.growth.has_roots() && IsNearQuota(bytes));
   }
-  // RESOURCE_EXHAUSTED, or OK. The request then counts as in flight until `done`, if given, is
-  // called.
+  // RESOURCE_EXHAUSTED, or OK. The request then counts as in flight until `done` is called.
   absl::Status Admit(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
-                     std::optional<bool> is_terminating, LocalMember::ProposeDone* done);
+                     std::optional<bool> is_terminating, LocalMember::ProposeDone& done);
   SpaceReport Report() const;
 
  private:

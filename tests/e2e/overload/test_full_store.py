@@ -231,6 +231,12 @@ class Budgets(unittest.TestCase):
                          r"the prefix /a/ has used 9\d kB of its budget of 100 kB")
         self.member.gateway.must("kv/deleterange", {"key": encoded("/a/0")})
 
+    def test_a_put_beyond_its_budget_and_the_quota_raises_no_alarm(self):
+        self.member.start("--quota-backend-bytes=100000", "--prefix-budget-bytes=/a/=10000")
+        self.assertIn("the prefix /a/", self.member.etcdctl("put", "/a/0", "x" * 120_000, check=False).stderr)
+        self.member.gateway.put("/b/0", "x")
+        self.assertEqual(self.member.etcdctl("alarm", "list").stdout, "")
+
     def test_a_mistyped_budget_stops_the_start(self):
         for value in ("/a/", "/a/=1G", "=5", "/a/=-1", "/a/ = 5", "/a/=1,/a/=2"):
             done = pintle(*self.member.command("--prefix-budget-bytes=" + value)[1:], check=False)
