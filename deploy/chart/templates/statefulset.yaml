@@ -61,7 +61,7 @@ spec:
       initContainers:
       - name: restore
         command: {{ concat (list "pintle" "snapshot" "restore" $restore.from "--if-new") (include "pintle.restoreFlags" . | fromJsonArray) | toJson }}
-        {{- include "pintle.memberContainer" (list . (dict "PINTLE_WAIT_FOR_MEMBERS" "true")) | nindent 8 }}
+        {{- include "pintle.memberContainer" (list . (dict "PINTLE_STATEFUL_SET" $name "PINTLE_WAIT_FOR_MEMBERS" "true")) | nindent 8 }}
       {{- end }}
       containers:
       - name: pintle

@@ -87,6 +87,7 @@ class ChartValues(unittest.TestCase):
                          '"s3://b/old","--if-new","--at=315360000000"'):
             self.assertIn(expected, text)
         self.assertEqual(text.count("PINTLE_WAIT_FOR_MEMBERS"), 1)
+        self.assertEqual(text.count("PINTLE_STATEFUL_SET"), 2)  # without it, a keyring of 1.3.0 stops the restore
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 
     def test_the_archives_key_is_the_keyrings_unless_another_is_given(self):
