@@ -131,9 +131,6 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments, const keyring::Key
     Say("Dry run: would create a bootstrap token at " + settings.server);
     return absl::OkStatus();
   }
-  // The first use of a rotated signing key ends earlier bootstrap tokens, so it must come before
-  // this one. A server that publishes no keys has none of that kind.
-  api->Send({.target = "/openid/v1/jwks"}).IgnoreError();
   for (const keyring::JoinObject& each : objects) {
     PINTLE_ASSIGN_OR_RETURN(const bool written, WriteJoinObject(*api, each));
     if (written) Report()["changed"] = true;

@@ -82,6 +82,18 @@ std::vector<StoredKey> KeysOf(const Record& record) {
   return keys;
 }
 
+WritePlan PlanRecord(const Record& record, const std::string& sealing_key, Json keys,
+                     const StoredKey& added) {
+  keys.push_back({{"made", absl::ToUnixSeconds(added.made)}, {"key", added.pem}});
+  WritePlan plan;
+  plan.sets_resource_version = false;
+  plan.txn.guards.push_back({record.name, record.mod_revision});
+  plan.txn.puts.push_back({record.name,
+                           crypto::Seal(sealing_key, record.name, Dump(Json({{"keys", keys}}))),
+                           kv::LeaseId()});
+  return plan;
+}
+
 }  // namespace
 
 const crypto::PublicKey* TokenKeySet::Find(std::string_view id) const {
@@ -153,7 +165,7 @@ bool TokenKeys::WantsRenewal(absl::Time now) {
 }
 
 Result<int64_t> TokenKeys::RotationRevision(const StoreView& view) const {
-  // A key gets its record when it first signs a token, so a rotation's new key may lack one.
+  // A rotation's new key has no record until a member has switched to it.
   int64_t oldest = 0;
   for (const std::string& sealing_key : sealing_keys_) {
     KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
@@ -164,6 +176,16 @@ Result<int64_t> TokenKeys::RotationRevision(const StoreView& view) const {
   return oldest;
 }
 
+Result<WritePlan> TokenKeys::PlanRecordOfRotation(const StoreView& view, absl::Time now) {
+  if (sealing_keys_.empty()) return WritePlan();
+  KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_keys_.front()));
+  const bool has_begun = sealing_keys_.size() > 1 || record.name != kFirstRecord;
+  if (record.mod_revision != 0 || !has_begun) return WritePlan();
+  const std::lock_guard lock(mutex_);
+  if (first_key_.empty()) first_key_ = crypto::NewRsaKey();
+  return PlanRecord(record, sealing_keys_.front(), Json::array(), {now, first_key_});
+}
+
 Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) const {
   const std::string& sealing_key = sealing_keys_.front();
   KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
@@ -172,9 +194,11 @@ Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) 
     return InternalError(StrCat("the signing keys at ", record.name,
                                 " are corrupt; delete them with etcdctl to generate new ones"));
   }
-  WritePlan plan;
-  plan.sets_resource_version = false;
-  if (!keys.empty() && now - keys.back().made <= kSignsFor) return plan;  // somebody was faster
+  if (!keys.empty() && now - keys.back().made <= kSignsFor) {  // somebody was faster
+    WritePlan none;
+    none.sets_resource_version = false;
+    return none;
+  }
   // Of two neighbours the older signs until the younger is published long enough. This goes
   // by the previous renewal's time, so that one clock that is ahead drops no key that is in use.
   const auto is_over = [&](size_t i) {
@@ -185,12 +209,7 @@ Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) 
     if (!is_over(i))
       kept.push_back({{"made", absl::ToUnixSeconds(keys[i].made)}, {"key", keys[i].pem}});
   }
-  kept.push_back({{"made", absl::ToUnixSeconds(now)}, {"key", crypto::NewRsaKey()}});
-  plan.txn.guards.push_back({record.name, record.mod_revision});
-  plan.txn.puts.push_back({record.name,
-                           crypto::Seal(sealing_key, record.name, Dump(Json({{"keys", kept}}))),
-                           kv::LeaseId()});
-  return plan;
+  return PlanRecord(record, sealing_key, std::move(kept), {now, crypto::NewRsaKey()});
 }
 
 }  // namespace pintle::server::kube

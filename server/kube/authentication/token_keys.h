@@ -45,6 +45,9 @@ class TokenKeys {
   bool WantsRenewal(absl::Time now);
   // The revision at which the last finished rotation switched to the new keys; 0 without one.
   Result<int64_t> RotationRevision(const StoreView& view) const;
+  // Once a rotation has begun, creates the current sealing key's record, since its revision dates
+  // the switch. Otherwise nothing. The first such call generates a key, which can take a second.
+  Result<WritePlan> PlanRecordOfRotation(const StoreView& view, absl::Time now);
   // Adds a key to those in the store, and drops what no token can need any more.
   Result<WritePlan> PlanRenewal(const StoreView& view, absl::Time now) const;
 
@@ -58,6 +61,7 @@ class TokenKeys {
   const absl::Duration longest_;                 // that a token lives
   Store& store_;
   std::mutex mutex_;  // guards the rest
+  std::string first_key_;  // for PlanRecordOfRotation, which is repeated until its write succeeds
   std::shared_ptr<const TokenKeySet> keys_ = std::make_shared<const TokenKeySet>();
   std::vector<int64_t> mod_revisions_;  // of the records that `keys_` were read from
   absl::Time newest_ = absl::InfinitePast();

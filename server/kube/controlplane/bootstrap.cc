@@ -167,6 +167,10 @@ std::vector<StoreTxn> Bootstrap::Plan(const StoreView& view, const CasPtr& cas) 
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
   if (!is_published()) txns.push_back(PlanChangedCas(face_, *cas, view));
   txns.push_back(compactor_.PlanMarker(view));
+  if (face_.tokens != nullptr) {
+    Result<WritePlan> record = face_.tokens->keys().PlanRecordOfRotation(view, face_.options.now());
+    if (record.ok()) txns.push_back(std::move(record->txn));
+  }
   for (StoreTxn& txn : flow_.Plan(view)) txns.push_back(std::move(txn));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
   std::erase_if(txns, [](const StoreTxn& txn) { return txn.empty(); });
