@@ -30,7 +30,7 @@ struct Location {
   absl::Duration retry_time = absl::Seconds(30);  // from the first failure of an outage
   absl::Duration max_retry_after{};  // a Retry-After up to this is obeyed even past `retry_time`
   void (*warn)(const std::string&) = nullptr;  // about retries that take long; from any thread
-  bool (*is_interrupted)() = nullptr;          // ends a pause before a retry; from any thread
+  bool (*is_interrupted)() = nullptr;          // ends a pause for a Retry-After; from any thread
 };
 
 // nullopt: the URL has another scheme.

@@ -133,9 +133,11 @@ bool S3Client::BackOff(int attempt, absl::Duration at_least) {
                                std::uniform_real_distribution(0.5, 1.0)(jitter_);
   const auto end =
       base::CondVar::Clock::now() + absl::ToChronoMilliseconds(std::max(pause, at_least));
+  // The usual pauses are short, and the removal of an interrupted upload's parts needs them.
+  const bool is_interruptible = location_.is_interrupted != nullptr && at_least > pause;
   // A signal handler cannot wake this thread.
   constexpr std::chrono::milliseconds kPollInterval(200);
-  while (!is_cancelled_ && (location_.is_interrupted == nullptr || !location_.is_interrupted())) {
+  while (!is_cancelled_ && !(is_interruptible && location_.is_interrupted())) {
     const auto now = base::CondVar::Clock::now();
     if (now >= end) return true;
     cancelled_.WaitUntil(mutex_, std::min(end, now + kPollInterval));
