@@ -188,17 +188,20 @@ absl::Status BuildRestoredData(const Installation& installation, storage::FileSy
   PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
   const absl::StatusOr<backup::Restored> restored =
       backup::StageRestore(files, snapshot, options, request.progress);
-  if (!restored.ok()) {
+  absl::Status staged = restored.status();
+  if (staged.ok() && request.is_latest) {
+    // Members that are stopped now may have later writes, which only their `member add` can see.
+    staged = storage::WriteDurably(
+        files,
+        absl::StrCat(options.data_dir, storage::kRestoringPath, storage::kRestoredLatestPath), "");
+  }
+  if (!staged.ok()) {
     if (IdentityOf(installation.config)) RemoveUnfinishedRestore(installation.config).IgnoreError();
-    return restored.status();
+    return staged;
   }
   PrintProgress(absl::StrCat("revision ", restored->revision, ", ", restored->records, " records, ",
                              restored->leases, " leases"));
-  if (!request.is_latest) return absl::OkStatus();
-  // Members that are stopped now may have later writes, which only their `member add` can see.
-  return storage::WriteDurably(
-      files, absl::StrCat(options.data_dir, storage::kRestoringPath, storage::kRestoredLatestPath),
-      "");
+  return absl::OkStatus();
 }
 
 }  // namespace
