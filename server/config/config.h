@@ -54,7 +54,7 @@ struct InitialMember {
 };
 
 struct Config {
-  std::string file;  // --config-file; empty: none
+  std::string file;            // --config-file; empty: none
   bool is_file_empty = false;  // it has no keys
   std::string name = "default";
   std::string data_dir;  // default: <name>.etcd

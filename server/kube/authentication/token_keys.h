@@ -60,7 +60,7 @@ class TokenKeys {
   const std::vector<std::string> sealing_keys_;  // empty: the keys are from files
   const absl::Duration longest_;                 // that a token lives
   Store& store_;
-  std::mutex mutex_;  // guards the rest
+  std::mutex mutex_;       // guards the rest
   std::string first_key_;  // for PlanRecordOfRotation, which is repeated until its write succeeds
   std::shared_ptr<const TokenKeySet> keys_ = std::make_shared<const TokenKeySet>();
   std::vector<int64_t> mod_revisions_;  // of the records that `keys_` were read from

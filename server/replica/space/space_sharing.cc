@@ -97,8 +97,7 @@ absl::Status SpaceSharing::Admit(const kv::auth::Caller& caller, RequestKind kin
   Charges charges;
   const base::MutexLock lock(mutex_);
   for (const auto& [key, put] : puts.by_key()) PINTLE_RETURN_IF_ERROR(Charge(write, put, charges));
-  if (charges.empty() || !MayWrite(*write.view, caller, *command))
-    return absl::OkStatus();
+  if (charges.empty() || !MayWrite(*write.view, caller, *command)) return absl::OkStatus();
   for (const auto& [name, bytes] : charges) in_flight_[name] += bytes;
   done = [this, charges = std::move(charges), next = std::move(done)](auto applied) mutable {
     for (const auto& [name, bytes] : charges) {

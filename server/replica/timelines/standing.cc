@@ -54,8 +54,8 @@ bool EndsInRefutedTerm(const Standing& side, const Standing& other) {
 // `etcdctl member add` prints no token, so a member that has joined may lack its cluster's. Its
 // settings then give the ID of no initial member.
 uint64_t KnownTokenOf(const Standing& side) {
-  const bool is_left_out =
-      side.token == kDefaultToken && std::ranges::none_of(side.listed, &Standing::Listed::is_founder);
+  const bool is_left_out = side.token == kDefaultToken &&
+                           std::ranges::none_of(side.listed, &Standing::Listed::is_founder);
   return is_left_out ? kUnknownToken : side.token;
 }
 
