@@ -86,7 +86,6 @@ WritePlan PlanRecord(const Record& record, const std::string& sealing_key, Json 
                      const StoredKey& added) {
   keys.push_back({{"made", absl::ToUnixSeconds(added.made)}, {"key", added.pem}});
   WritePlan plan;
-  plan.sets_resource_version = false;
   plan.txn.guards.push_back({record.name, record.mod_revision});
   plan.txn.puts.push_back({record.name,
                            crypto::Seal(sealing_key, record.name, Dump(Json({{"keys", keys}}))),
@@ -194,11 +193,8 @@ Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) 
     return InternalError(StrCat("the signing keys at ", record.name,
                                 " are corrupt; delete them with etcdctl to generate new ones"));
   }
-  if (!keys.empty() && now - keys.back().made <= kSignsFor) {  // somebody was faster
-    WritePlan none;
-    none.sets_resource_version = false;
-    return none;
-  }
+  // Somebody was faster.
+  if (!keys.empty() && now - keys.back().made <= kSignsFor) return WritePlan();
   // Of two neighbours the older signs until the younger is published long enough. This goes
   // by the previous renewal's time, so that one clock that is ahead drops no key that is in use.
   const auto is_over = [&](size_t i) {

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string_view>
 
-#include "base/status_macros.h"
 #include "server/replica/core/apply_progress.h"
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/log_proposer.h"
