@@ -14,6 +14,7 @@ from tests.lib.pki import client_tls
 from tests.lib.processes import main, pintle
 
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
+SECRETS = "/api/v1/namespaces/kube-system/secrets"
 EXTENSION_CAS = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 
 
@@ -45,7 +46,7 @@ class KeyRotation(KeyringMachines):
     def bootstrap_token(self, name):
         data = {"token-id": name, "token-secret": "0123456789abcdef", "usage-bootstrap-authentication": "true"}
         secret = {"metadata": {"name": f"bootstrap-token-{name}"}, "type": "bootstrap.kubernetes.io/token", "stringData": data}
-        self.assertEqual(self.writer.api.ask("POST", "/api/v1/namespaces/kube-system/secrets", secret)[0], 201)
+        self.assertEqual(SecureApi(self.machines, self.access).ask("POST", SECRETS, secret)[0], 201)
         return f"{name}.{data['token-secret']}"
 
     def roll_out(self, step, *members):
@@ -103,6 +104,23 @@ class KeyRotation(KeyringMachines):
         self.writer.stopped = True
         self.writer.join(DEADLINE)
         print(check_all_seen(self.writer, informer))
+
+    def test_bootstrap_tokens_end_although_no_key_has_signed(self):
+        tokens = {}
+        for step, name in ((None, "before"), ("start", "during"), ("switch", "later1"), ("finish", "later2")):
+            if step:
+                self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--rotate={step}", f"--out={self.folder}/{step}",
+                            *(f"m{m.number}={m.address}" for m in self.machines))
+                for machine in self.machines:
+                    self.members[machine.number].stop()
+                    shutil.copy(f"{self.folder}/{step}/m{machine.number}.keyring", self.folder)
+                self.members = {m.number: self.member(m) for m in self.machines}
+            self.etcd, self.access = self.issue("m1", "--etcd-client", "etcd-" + name), self.issue("m1", "--user", name)
+            for machine in self.machines:
+                self.wait_ready(machine)
+            tokens[name] = self.bootstrap_token(name)
+        self.assertEqual({name: self.statuses(6443, "/api", token=token) for name, token in tokens.items()},
+                         {"before": {401}, "during": {401}, "later1": {200}, "later2": {200}})
 
     def test_mistakes_are_reported(self):
         def certs(*arguments):
