@@ -40,8 +40,10 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
 
     const absl::Duration usual_time = RetryTime(*failure);
     if (usual_time == absl::ZeroDuration()) return absl::UnavailableError(error);
+    // The removal of an interrupted upload's parts is retried for the usual time.
+    const bool is_cleanup = request.method == "DELETE" && IsInterrupted();
     // A server may ask for one long pause, or for many short ones.
-    const absl::Duration retry_time = failure->retry_after > absl::ZeroDuration()
+    const absl::Duration retry_time = failure->retry_after > absl::ZeroDuration() && !is_cleanup
                                           ? std::max(usual_time, location_.max_retry_after)
                                           : usual_time;
     if (!outage_start) outage_start = NoteOutage();
@@ -49,7 +51,7 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
     if (left <= absl::ZeroDuration() && attempt > 1) return absl::UnavailableError(error);
     if (attempt > kQuietAttempts || left < retry_time / 2 || failure->retry_after > usual_time / 2)
       Announce(error, retry_time);
-    if (!BackOff(attempt, std::min(failure->retry_after, left)))
+    if (!BackOff(attempt, std::min(failure->retry_after, left), /*ends_on_signal=*/!is_cleanup))
       return absl::UnavailableError(error);
   }
 }
@@ -125,7 +127,7 @@ void S3Client::NoteSuccess() {
   failing_since_.reset();
 }
 
-bool S3Client::BackOff(int attempt, absl::Duration at_least) {
+bool S3Client::BackOff(int attempt, absl::Duration at_least, bool ends_on_signal) {
   constexpr absl::Duration kFirstPause = absl::Milliseconds(100);
   constexpr int kMaxDoublings = 5;
   const base::MutexLock lock(mutex_);
@@ -133,11 +135,9 @@ bool S3Client::BackOff(int attempt, absl::Duration at_least) {
                                std::uniform_real_distribution(0.5, 1.0)(jitter_);
   const auto end =
       base::CondVar::Clock::now() + absl::ToChronoMilliseconds(std::max(pause, at_least));
-  // The usual pauses are short, and the removal of an interrupted upload's parts needs them.
-  const bool is_interruptible = location_.is_interrupted != nullptr && at_least > pause;
   // A signal handler cannot wake this thread.
   constexpr std::chrono::milliseconds kPollInterval(200);
-  while (!is_cancelled_ && !(is_interruptible && location_.is_interrupted())) {
+  while (!is_cancelled_ && !(ends_on_signal && IsInterrupted())) {
     const auto now = base::CondVar::Clock::now();
     if (now >= end) return true;
     cancelled_.WaitUntil(mutex_, std::min(end, now + kPollInterval));

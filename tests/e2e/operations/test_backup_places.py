@@ -275,19 +275,26 @@ class PlacesTest(unittest.TestCase):
             self.assertIn("retrying for up to 15m", self.save(self.url("x.db")).stderr)
         self.assertEqual([method for method, _ in self.s3.requests], 3 * ["PUT"])
 
-    def test_a_signal_ends_such_a_pause(self):
+    def test_a_signal_ends_such_pauses_but_not_the_removal_of_the_parts(self):
         def ask_for_pause(handler):
-            handler.respond = lambda *_: Handler.respond(handler, 503, b"", {"Retry-After": "600"})
+            asked.append(handler.command)
+            if handler.command == "PUT" or asked.count("DELETE") == 1:
+                headers = {"Retry-After": pause if handler.command == "PUT" else "1"}
+                handler.respond = lambda *_: Handler.respond(handler, 503, b"", headers)
             handler.serve()
 
         self.member.start()
-        save = Process("save", self.folder, [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url])
-        self.addCleanup(save.stop, signal.SIGKILL)
-        with mock.patch.object(Handler, "do_PUT", ask_for_pause):
-            save.start(self.env)
-            save.wait_for_log("retrying for up to 15m")
-            os.kill(save.pid(), signal.SIGTERM)
-            wait_for("the backup to end", lambda: not save.pid())
+        self.fill(34)
+        for pause, attempts in (("600", 1), ("1", 7)):
+            asked = []
+            save = Process("save", self.folder, [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url])
+            self.addCleanup(save.stop, signal.SIGKILL)
+            with mock.patch.object(Handler, "do_PUT", ask_for_pause), mock.patch.object(Handler, "do_DELETE", ask_for_pause):
+                save.start(self.env)
+                wait_for("the pauses", lambda asked=asked, attempts=attempts: len(asked) >= attempts)
+                os.kill(save.pid(), signal.SIGTERM)
+                wait_for("the backup to end", lambda save=save: not save.pid())
+            self.assertEqual(asked.count("DELETE"), 2)
 
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
