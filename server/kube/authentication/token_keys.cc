@@ -104,8 +104,8 @@ const crypto::PublicKey* TokenKeySet::Find(std::string_view id) const {
 absl::StatusOr<std::unique_ptr<TokenKeys>> TokenKeys::Create(const ServiceAccountOptions& options,
                                                              Store& store) {
   const bool from_files = !options.signing_key.empty() || !options.keys.empty();
-  std::unique_ptr<TokenKeys> made(new TokenKeys(
-      from_files ? std::vector<std::string>() : options.sealing_keys, options.longest, store));
+  std::unique_ptr<TokenKeys> made(
+      new TokenKeys(options, !from_files && !options.sealing_keys.empty(), store));
   if (!from_files) return made;
   TokenKeySet keys;
   std::vector<std::string> texts = options.keys;
@@ -152,13 +152,13 @@ void TokenKeys::Refresh(absl::Time now) {
 
 std::shared_ptr<const TokenKeySet> TokenKeys::Current(absl::Time now) {
   const std::lock_guard lock(mutex_);
-  if (!sealing_keys_.empty()) Refresh(now);
+  if (are_generated_) Refresh(now);
   return keys_;
 }
 
 bool TokenKeys::WantsRenewal(absl::Time now) {
   const std::lock_guard lock(mutex_);
-  if (sealing_keys_.empty()) return false;
+  if (!are_generated_) return false;
   Refresh(now);
   return keys_->signing == nullptr || now - newest_ > kSignsFor;
 }

@@ -40,7 +40,7 @@ class TokenKeys {
 
   // As this member has applied them.
   std::shared_ptr<const TokenKeySet> Current(absl::Time now);
-  bool are_generated() const { return !sealing_keys_.empty(); }
+  bool are_generated() const { return are_generated_; }
   // Whether the store lacks a key, or one that is young enough.
   bool WantsRenewal(absl::Time now);
   // The revision at which the last finished rotation switched to the new keys; 0 without one.
@@ -52,13 +52,17 @@ class TokenKeys {
   Result<WritePlan> PlanRenewal(const StoreView& view, absl::Time now) const;
 
  private:
-  TokenKeys(std::vector<std::string> sealing_keys, absl::Duration longest, Store& store)
-      : sealing_keys_(std::move(sealing_keys)), longest_(longest), store_(store) {}
+  TokenKeys(const ServiceAccountOptions& options, bool are_generated, Store& store)
+      : sealing_keys_(options.sealing_keys),
+        are_generated_(are_generated),
+        longest_(options.longest),
+        store_(store) {}
 
   void Refresh(absl::Time now);  // under the lock
 
-  const std::vector<std::string> sealing_keys_;  // empty: the keys are from files
-  const absl::Duration longest_;                 // that a token lives
+  const std::vector<std::string> sealing_keys_;  // empty: there is no keyring
+  const bool are_generated_;      // false: the records only date the keyring's rotations
+  const absl::Duration longest_;  // that a token lives
   Store& store_;
   std::mutex mutex_;       // guards the rest
   std::string first_key_;  // for PlanRecordOfRotation, which is repeated until its write succeeds

@@ -10,7 +10,7 @@ from tests.e2e.operations.machine_clients import Informer, SecureApi, Writer, ch
 from tests.lib.api import Api
 from tests.lib.deadline import DEADLINE
 from tests.lib.machines import can_make_them, enter
-from tests.lib.pki import client_tls
+from tests.lib.pki import client_tls, openssl
 from tests.lib.processes import main, pintle
 
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
@@ -106,6 +106,13 @@ class KeyRotation(KeyringMachines):
         print(check_all_seen(self.writer, informer))
 
     def test_bootstrap_tokens_end_although_no_key_has_signed(self):
+        self.check_bootstrap_tokens()
+
+    def test_bootstrap_tokens_end_although_a_file_has_the_signing_key(self):
+        openssl("genrsa", "-out", f"{self.folder}/sa.key", "2048")
+        self.check_bootstrap_tokens(f"--api-service-account-signing-key-file={self.folder}/sa.key")
+
+    def check_bootstrap_tokens(self, *flags):
         tokens = {}
         for step, name in ((None, "before"), ("start", "during"), ("switch", "later1"), ("finish", "later2")):
             if step:
@@ -114,7 +121,7 @@ class KeyRotation(KeyringMachines):
                 for machine in self.machines:
                     self.members[machine.number].stop()
                     shutil.copy(f"{self.folder}/{step}/m{machine.number}.keyring", self.folder)
-                self.members = {m.number: self.member(m) for m in self.machines}
+                self.members = {m.number: self.member(m, *flags) for m in self.machines}
             self.etcd, self.access = self.issue("m1", "--etcd-client", "etcd-" + name), self.issue("m1", "--user", name)
             for machine in self.machines:
                 self.wait_ready(machine)
