@@ -285,9 +285,10 @@ class PlacesTest(unittest.TestCase):
 
         self.member.start()
         self.fill(34)
+        command = [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url]
         for pause, attempts in (("600", 1), ("1", 7)):
             asked = []
-            save = Process("save", self.folder, [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url])
+            save = Process("save", self.folder, command)
             self.addCleanup(save.stop, signal.SIGKILL)
             with mock.patch.object(Handler, "do_PUT", ask_for_pause), mock.patch.object(Handler, "do_DELETE", ask_for_pause):
                 save.start(self.env)
