@@ -175,7 +175,10 @@ Standing TimelineKeeper::StandingLocked() const {
                .history = log_.history,
                .last_term = log_.last_term,
                .refuted_term = log_.refuted_term};
-  // The summary is a tick old, but the counts of writes should be exact.
+  // The summary is a tick old, and has no epochs until a restored timeline has begun.
+  if (own.is_complete && stored->kind == Timeline::Kind::kRestored && own.epochs.chain.empty())
+    own.epochs.chain = deps_.cluster.epochs();
+  // The counts of writes should be exact too.
   if (EpochChain& chain = own.epochs.chain;
       !chain.empty() && chain.epochs.back().id == deps_.cluster.epoch_id())
     chain.end.revision = std::max(chain.end.revision, own.revision);

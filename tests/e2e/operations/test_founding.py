@@ -425,7 +425,7 @@ class RestoredMembers(Grown):
         self.assertRegex(self.command(2, *restore, "--at=latest", status=1), "m0 has 1 write|Stop all members")
         self.stop(0)
         self.command(2, *restore, "--at=latest")
-        self.start(2)
+        self.start(2, "--heartbeat-interval=1500", "--election-timeout=7500")  # it reports its epochs as of its last tick
         join = ("member", "add", "--endpoint", self.members[2].client_url)
         for i, flags in ((0, ()), (1, ()), (1, ("--no-backup",))):
             self.assertRegex(self.command(i, *join, *flags, status=1), "(?s)has 1 write after it.*`pintle salvage")
