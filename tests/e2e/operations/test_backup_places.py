@@ -278,10 +278,10 @@ class PlacesTest(unittest.TestCase):
     def test_a_signal_ends_such_pauses_but_not_the_removal_of_the_parts(self):
         def ask_for_pause(handler):
             asked.append(handler.command)
-            if handler.command == "PUT" or asked.count("DELETE") == 1:
-                headers = {"Retry-After": pause if handler.command == "PUT" else "1"}
-                handler.respond = lambda *_: Handler.respond(handler, 503, b"", headers)
-            handler.serve()
+            if asked.count("DELETE") > 1:
+                return handler.serve()
+            handler.rfile.read(int(handler.headers["content-length"] or 0))
+            return handler.respond(503, b"", {"Retry-After": pause if handler.command == "PUT" else "1"})
 
         self.member.start()
         self.fill(34)
@@ -295,7 +295,7 @@ class PlacesTest(unittest.TestCase):
                 wait_for("the pauses", lambda asked=asked, attempts=attempts: len(asked) >= attempts)
                 os.kill(save.pid(), signal.SIGTERM)
                 wait_for("the backup to end", lambda save=save: not save.pid())
-            self.assertEqual(asked.count("DELETE"), 2)
+            self.assertEqual((asked.count("DELETE"), self.s3.uploads), (2, {}))
 
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
