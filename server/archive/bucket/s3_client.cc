@@ -23,6 +23,8 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
   constexpr int kQuietAttempts = 3;
   int corrections = 0;
   bool has_renewed = false;
+  // The removal of a failed upload's parts gets the usual time of its own, also after a signal.
+  const bool is_cleanup = request.method == "DELETE" && request.query.contains("uploadId");
   std::optional<absl::Time> outage_start;
   for (int attempt = 1;; ++attempt) {
     const Signing used = signing();
@@ -40,13 +42,11 @@ absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
 
     const absl::Duration usual_time = RetryTime(*failure);
     if (usual_time == absl::ZeroDuration()) return absl::UnavailableError(error);
-    // The removal of an interrupted upload's parts is retried for the usual time.
-    const bool is_cleanup = request.method == "DELETE" && IsInterrupted();
     // A server may ask for one long pause, or for many short ones.
     const absl::Duration retry_time = failure->retry_after > absl::ZeroDuration() && !is_cleanup
                                           ? std::max(usual_time, location_.max_retry_after)
                                           : usual_time;
-    if (!outage_start) outage_start = NoteOutage();
+    if (!outage_start) outage_start = is_cleanup ? base::MonotonicNow() : NoteOutage();
     const absl::Duration left = *outage_start + retry_time - base::MonotonicNow();
     if (left <= absl::ZeroDuration() && attempt > 1) return absl::UnavailableError(error);
     if (attempt > kQuietAttempts || left < retry_time / 2 || failure->retry_after > usual_time / 2)
@@ -135,9 +135,10 @@ bool S3Client::BackOff(int attempt, absl::Duration at_least, bool ends_on_signal
                                std::uniform_real_distribution(0.5, 1.0)(jitter_);
   const auto end =
       base::CondVar::Clock::now() + absl::ToChronoMilliseconds(std::max(pause, at_least));
+  const bool is_interruptible = ends_on_signal && location_.is_interrupted != nullptr;
   // A signal handler cannot wake this thread.
   constexpr std::chrono::milliseconds kPollInterval(200);
-  while (!is_cancelled_ && !(ends_on_signal && IsInterrupted())) {
+  while (!is_cancelled_ && !(is_interruptible && location_.is_interrupted())) {
     const auto now = base::CondVar::Clock::now();
     if (now >= end) return true;
     cancelled_.WaitUntil(mutex_, std::min(end, now + kPollInterval));

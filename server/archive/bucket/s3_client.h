@@ -54,9 +54,6 @@ class S3Client {
   void NoteSuccess();
   // False: cancelled or interrupted.
   bool BackOff(int attempt, absl::Duration at_least, bool ends_on_signal);
-  bool IsInterrupted() const {
-    return location_.is_interrupted != nullptr && location_.is_interrupted();
-  }
   void Announce(const std::string& error, absl::Duration retry_time);
 
   const Location location_;

@@ -278,7 +278,7 @@ class PlacesTest(unittest.TestCase):
     def test_a_signal_ends_such_pauses_but_not_the_removal_of_the_parts(self):
         def ask_for_pause(handler):
             asked.append(handler.command)
-            if asked.count("DELETE") > 1:
+            if asked.count("DELETE") > 2:
                 return handler.serve()
             handler.rfile.read(int(handler.headers["content-length"] or 0))
             return handler.respond(503, b"", {"Retry-After": pause if handler.command == "PUT" else "1"})
@@ -286,7 +286,7 @@ class PlacesTest(unittest.TestCase):
         self.member.start()
         self.fill(34)
         command = [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url]
-        for pause, attempts in (("600", 1), ("1", 7)):
+        for pause, attempts in (("600", 1), ("31", 2), ("1", 7)):  # the second outlasts the usual retries
             asked = []
             save = Process("save", self.folder, command)
             self.addCleanup(save.stop, signal.SIGKILL)
@@ -295,7 +295,7 @@ class PlacesTest(unittest.TestCase):
                 wait_for("the pauses", lambda asked=asked, attempts=attempts: len(asked) >= attempts)
                 os.kill(save.pid(), signal.SIGTERM)
                 wait_for("the backup to end", lambda save=save: not save.pid())
-            self.assertEqual((asked.count("DELETE"), self.s3.uploads), (2, {}))
+            self.assertEqual((asked.count("DELETE"), self.s3.uploads), (3, {}))
 
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
