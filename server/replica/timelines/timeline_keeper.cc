@@ -176,8 +176,12 @@ Standing TimelineKeeper::StandingLocked() const {
                .last_term = log_.last_term,
                .refuted_term = log_.refuted_term};
   // The summary is a tick old, and has no epochs until a restored timeline has begun.
-  if (own.is_complete && stored->kind == Timeline::Kind::kRestored && own.epochs.chain.empty())
-    own.epochs.chain = deps_.cluster.epochs();
+  if (own.is_complete && stored->kind == Timeline::Kind::kRestored && own.epochs.chain.empty()) {
+    // Until the end of that batch, these are still the backup's.
+    const EpochChain applied = deps_.cluster.epochs();
+    if (!applied.empty() && applied.epochs.back().id == deps_.cluster.epoch_id())
+      own.epochs.chain = applied;
+  }
   // The counts of writes should be exact too.
   if (EpochChain& chain = own.epochs.chain;
       !chain.empty() && chain.epochs.back().id == deps_.cluster.epoch_id())
