@@ -698,6 +698,9 @@ void Server::Stop() {
   if (impl_->archiving.thread != nullptr) impl_->archiving.thread->Stop(kArchivedWithin);
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
+  // The feed may outlive the member, but the stores that it holds must not. Its spool stays on
+  // disk.
+  if (impl_->archiving.feed != nullptr) impl_->archiving.feed->DropHeldThrough(INT64_MAX);
   for (auto* threads : {&impl_->api_handshakes, &impl_->api_workers, &impl_->api_io, &impl_->io}) {
     if (*threads != nullptr) (*threads)->Stop();
   }

@@ -29,6 +29,8 @@ class Process(deploy.Process):
         start = time.monotonic()
         ran = super().stop(number, DEADLINE)
         assert time.monotonic() - start < DEADLINE, f"{self.name} had to be killed:\n{self.log_tail()}"
+        has_crashed = ran and self.child is not None and self.child.poll() == -signal.SIGSEGV
+        assert not has_crashed, f"{self.name} crashed as it stopped:\n{self.log_tail()}"
         return ran
 
     def pause(self):

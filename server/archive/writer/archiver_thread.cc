@@ -3,6 +3,7 @@
 #include <chrono>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/advice.h"
 #include "base/log.h"
@@ -44,6 +45,15 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
     if (bucket_ != nullptr) bucket_->Cancel();
     changed_.SignalAll();
     return AwaitEnd(kCancellationTakes);
+  }
+
+  // After the thread has ended. An unfinished base holds the member's store, which must be closed
+  // before the member's files are.
+  void DropArchiver() {
+    const Report last = report();
+    const base::MutexLock lock(report_mutex_);
+    opening_ = last;
+    archiver_.reset();
   }
 
   Report report() const {
@@ -166,7 +176,8 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   mutable base::Mutex report_mutex_;
   absl::Time busy_since_ ABSL_GUARDED_BY(report_mutex_) = absl::InfiniteFuture();
   Report opening_ ABSL_GUARDED_BY(report_mutex_);
-  std::unique_ptr<Archiver> archiver_ ABSL_GUARDED_BY(report_mutex_);  // set once
+  std::unique_ptr<Archiver> archiver_
+      ABSL_GUARDED_BY(report_mutex_);  // set once, dropped at the end
 
   base::Mutex mutex_;  // never held during a step
   base::CondVar changed_;
@@ -187,7 +198,14 @@ void ArchiverThread::Start(replica::Member& member) {
 
 void ArchiverThread::Stop(absl::Duration patience) {
   if (!thread_.joinable()) return;
-  loop_->Stop(patience) ? thread_.join() : thread_.detach();
+  if (loop_->Stop(patience)) {
+    thread_.join();
+    return loop_->DropArchiver();
+  }
+  thread_.detach();
+  // It may hold the store, which cannot be closed once the member is gone. The WAL has its writes.
+  static auto& abandoned = *new std::vector<std::shared_ptr<Loop>>;
+  abandoned.push_back(loop_);
 }
 
 Report ArchiverThread::report() const { return loop_->report(); }

@@ -297,6 +297,22 @@ class PlacesTest(unittest.TestCase):
                 wait_for("the backup to end", lambda save=save: not save.pid())
             self.assertEqual((asked.count("DELETE"), self.s3.uploads), (3, {}))
 
+    def test_a_member_stops_cleanly_with_an_unfinished_base(self):
+        def refuse_bases(handler):
+            if "base" not in handler.path:
+                return handler.serve()
+            refused.set()
+            handler.rfile.read(int(handler.headers["content-length"]))
+            return handler.respond(403, b"<Error><Code>AccessDenied</Code></Error>")
+
+        refused = threading.Event()
+        with mock.patch.object(Handler, "do_PUT", refuse_bases):
+            self.member.start(f"--archive={self.s3.url}", env=self.env)
+            self.assertTrue(refused.wait(DEADLINE))
+            self.member.gateway.put("unflushed", "1")
+            self.member.stop()
+        self.assertEqual(self.member.process.child.returncode, -signal.SIGTERM)
+
     def test_verify_compares_no_archive_with_a_cluster_that_does_not_write_it(self):
         other = Member(self.folder, "other")
         self.addCleanup(other.stop)
