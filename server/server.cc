@@ -304,6 +304,7 @@ struct Server::Impl {
   std::shared_ptr<activity::Activity> activity;
   std::unique_ptr<replica::ReplicaNode> node;
   Archiving archiving;
+  bool has_hanging_archiver = false;
   CertificateMetrics certificate_metrics;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
@@ -560,7 +561,10 @@ void Server::Impl::RenewCertificates(std::shared_ptr<const Config> config, absl:
 
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-Server::~Server() { Stop(); }
+Server::~Server() {
+  Stop();
+  if (impl_->has_hanging_archiver) std::ignore = impl_.release();  // the process is about to end
+}
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool is_unattended,
                                                       MustStop must_stop, Wait wait) {
@@ -695,12 +699,10 @@ void Server::Stop() {
   }
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
   if (impl_->kube_face != nullptr) impl_->kube_face->FlushAudit(kAuditedWithin);
-  if (impl_->archiving.thread != nullptr) impl_->archiving.thread->Stop(kArchivedWithin);
+  if (impl_->archiving.thread != nullptr)
+    impl_->has_hanging_archiver = !impl_->archiving.thread->Stop(kArchivedWithin);
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
-  // The feed may outlive the member, but the stores that it holds must not. Its spool stays on
-  // disk.
-  if (impl_->archiving.feed != nullptr) impl_->archiving.feed->DropHeldThrough(INT64_MAX);
   for (auto* threads : {&impl_->api_handshakes, &impl_->api_workers, &impl_->api_io, &impl_->io}) {
     if (*threads != nullptr) (*threads)->Stop();
   }

@@ -19,6 +19,8 @@ __all__ = ["BINARY", "BUILD", "KUBECTL", "ROOT", "Process", "fetch_conda", "fetc
 
 BUILD = os.path.dirname(BINARY)
 
+CRASHES = (signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT)
+
 
 class Process(deploy.Process):
     """A server in the background, with its output in <folder>/<name>.log."""
@@ -29,7 +31,7 @@ class Process(deploy.Process):
         start = time.monotonic()
         ran = super().stop(number, DEADLINE)
         assert time.monotonic() - start < DEADLINE, f"{self.name} had to be killed:\n{self.log_tail()}"
-        has_crashed = ran and self.child is not None and self.child.poll() == -signal.SIGSEGV
+        has_crashed = ran and self.child is not None and -(self.child.poll() or 0) in CRASHES
         assert not has_crashed, f"{self.name} crashed as it stopped:\n{self.log_tail()}"
         return ran
 

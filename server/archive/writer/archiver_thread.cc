@@ -3,7 +3,6 @@
 #include <chrono>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "base/advice.h"
 #include "base/log.h"
@@ -196,16 +195,15 @@ void ArchiverThread::Start(replica::Member& member) {
   thread_ = std::thread([loop = loop_] { loop->Run(); });
 }
 
-void ArchiverThread::Stop(absl::Duration patience) {
-  if (!thread_.joinable()) return;
-  if (loop_->Stop(patience)) {
-    thread_.join();
-    return loop_->DropArchiver();
+bool ArchiverThread::Stop(absl::Duration patience) {
+  if (!thread_.joinable()) return true;
+  if (!loop_->Stop(patience)) {
+    thread_.detach();
+    return false;
   }
-  thread_.detach();
-  // It may hold the store, which cannot be closed once the member is gone. The WAL has its writes.
-  static auto& abandoned = *new std::vector<std::shared_ptr<Loop>>;
-  abandoned.push_back(loop_);
+  thread_.join();
+  loop_->DropArchiver();
+  return true;
 }
 
 Report ArchiverThread::report() const { return loop_->report(); }

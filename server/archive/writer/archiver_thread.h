@@ -27,9 +27,9 @@ class ArchiverThread {
 
   // Once. `member` runs until Stop has returned.
   void Start(replica::Member& member);
-  // Archives the last writes, for at most `patience`. A thread that hangs in a file system is left
-  // behind, without the member.
-  void Stop(absl::Duration patience);
+  // Archives the last writes, for at most `patience`. False: the thread hangs in a file system and
+  // is left behind. It may still hold the store, so the member must then never be destroyed.
+  bool Stop(absl::Duration patience);
 
   Report report() const;
 
