@@ -66,8 +66,12 @@ void HistoryGuard::NoteCommit(const raft::RawNode& node) {
 void HistoryGuard::Summarize(const raft::RawNode& node) {
   NoteCommit(node);
   // Until its timeline begins, a restored store has the chain of another log.
-  if (!deps_.cluster.timeline()->is_pending())
-    log_.epochs.Update(deps_.cluster.epochs(), node, committed_.index);
+  if (!deps_.cluster.timeline()->is_pending()) {
+    EpochChain applied = deps_.cluster.epochs();
+    // That chain is replaced only at the end of the batch that begins the timeline.
+    if (!applied.empty() && applied.epochs.back().id != deps_.cluster.epoch_id()) applied = {};
+    log_.epochs.Update(applied, node, committed_.index);
+  }
   log_.history.Extend(node);
   log_.last_term = node.last_entry().term;
   if (log_.refuted_term <= log_.last_term) log_.refuted_term = {};
