@@ -62,8 +62,9 @@ void StandingFile::AddBeginning(uint64_t token, Standing& standing) const {
 bool StandingFile::IsDue(const Standing& standing) const {
   const absl::Time now = clock_.Now();
   if (has_failed_) return now - saved_at_ >= kBusySaveInterval;
-  if (standing.timeline.id != saved_.timeline.id || standing.apart != saved_.apart ||
-      committed_.term != saved_.committed().term || standing.history.marks != saved_.history.marks)
+  if (standing.token != saved_.token || standing.timeline.id != saved_.timeline.id ||
+      standing.apart != saved_.apart || committed_.term != saved_.committed().term ||
+      standing.history.marks != saved_.history.marks)
     return true;
   // The WAL records a commit only with the next entry, and so never the last one.
   return committed_ != saved_.committed() &&

@@ -87,6 +87,9 @@ absl::Status TimelineKeeper::Start() {
   if (deps_.data_dir.created()) data_began_ = Now();
   apart_ = saved.apart;
   if (Id() != 0 || noted_id_ != 0) was_member_at_ = Now();
+  // The first tick that saves comes only once the member is listed. If it were restarted with
+  // another token before that, its data would claim the new token for the old cluster.
+  if (saved.member.id == 0) file_.Update(StandingLocked());
   if (!meeting) return absl::OkStatus();
   if (id_ != 0 && meeting->own.timeline.id != id_)  // it has been recovered since
     return deps_.files.Remove(MeetingPath(deps_.data_dir.path()));

@@ -315,6 +315,27 @@ class NewToken(FoundingTest):
                 self.assert_has(i, old=None)
             cluster.stop()
 
+    def test_data_keeps_its_token_although_its_first_run_ended_before_the_member_was_listed(self):
+        cluster = self.make()
+        cluster.start_member(2)
+        cluster.members[2].wait_for_log("Connection refused")
+        cluster.members[2].stop()
+        cluster.members[2].arguments = [*cluster.members[2].arguments, "--initial-cluster-token=new"]
+        cluster.start()
+        cluster.gateway().put("old", "1")
+        self.assert_has(2, old=b"1")
+        for i in (0, 1):
+            cluster.members[i].stop()
+            self.take_disks(i)
+            cluster.members[i].arguments = [*cluster.members[i].arguments, "--initial-cluster-token=new"]
+            Path(cluster.members[i].log_file).unlink()
+            cluster.start_member(i)
+            cluster.members[i].wait_for_log("cluster ID mismatch")
+        self.assert_has(1, old=None)
+        cluster.members[2].wait_for_log("cluster ID mismatch")
+        cluster.gateway(0).put("new", "1")
+        self.assert_has(1, new=b"1")
+
 
 class Grown(unittest.TestCase):
     """A cluster that has grown from one member through etcd's API."""
