@@ -2,8 +2,8 @@
 //
 //   base::LogWarning("cannot reach peer {}: {}", id, reason);
 //
-// They go to spdlog's default logger, which server/logging configures. Calling spdlog directly
-// would compile its headers and fmt's formatter into every unit. Any thread.
+// They go to spdlog's default logger, which server/process/logging configures. Calling spdlog
+// directly would compile its headers and fmt's formatter into every unit. Any thread.
 #pragma once
 
 #include <fmt/core.h>

@@ -4,14 +4,14 @@
 # Every further unit parses its headers and instantiates their templates again. So split only what tests/times shows to be
 # too slow, and keep files together that use the same heavy headers, or call each other for every request.
 set(split_pintle_member "^server/storage/" "/replica/(peers|member|timelines|recovery|snapshots)/")
-set(split_pintle_etcd_cold "^server/(etcd|admin)/")
+set(split_pintle_etcd_cold "^server/(etcd|metrics)/")
 set(split_pintle_kube "/kube/(handlers|meta|flowcontrol|request)/" "/kube/(storage|selection|registry|response|subresources)/")
 set(split_pintle_kube_cold "/kube/(admission|authentication|authorization|webhook)/")
 set(split_pintle_server_cold
   "/cli/undo/"
   "/cli/(past|salvage|inspect)/"
   "/cli/(backup|certs|chart|cluster|member|status|upgrade)/"
-  "(page|config|keyring|cli/core|cli/host)/"
+  "(webui|config|keyring|cli/core|cli/host)/"
   "/cli/")
 
 set(split_replica_test "/replica/[a-h][^/]*$" "/replica/[i-p][^/]*$")

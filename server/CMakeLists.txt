@@ -10,12 +10,9 @@ pintle_library(pintle_member
 
 # etcd's API, files and metrics.
 add_subdirectory(activity)
-add_subdirectory(backup)
-add_subdirectory(conversion)
-add_subdirectory(offline)
-add_subdirectory(takeover)
+add_subdirectory(convert)
 add_subdirectory(etcd)
-add_subdirectory(admin)
+add_subdirectory(metrics)
 pintle_library(pintle_etcd
   DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json absl::btree absl::node_hash_map
   PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER
@@ -36,14 +33,9 @@ pintle_library(pintle_kube
   PRIVATE_DEPS pintle_commit PkgConfig::ISAL)
 
 # The process: web UI, configuration, startup and commands.
-add_subdirectory(page)
-add_subdirectory(keyring)
-add_subdirectory(config)
-add_subdirectory(logging)
-add_subdirectory(startup)
+add_subdirectory(process)
 add_subdirectory(cli)
 pintle_library(pintle_server
-  COLD certificate_metrics.cc member_token_gate.cc
- own_facts.cc planned_stop.cc process_host.cc serve.cc server.cc
+  COLD server.cc
   DEPS pintle_kube pintle_health pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11)

@@ -18,40 +18,40 @@
 #include "net/io/upload_queue.h"
 #include "net/server.h"
 #include "net/tls/handshake_queue.h"
-#include "server/admin/archive_metrics.h"
-#include "server/admin/metrics.h"
-#include "server/certificate_metrics.h"
-#include "server/config/api_urls.h"
-#include "server/config/flags.h"
 #include "server/etcd/etcd_face.h"
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/http_access.h"
 #include "server/etcd/version.h"
 #include "server/kube/kube_face.h"
-#include "server/logging/logging.h"
-#include "server/member_token_gate.h"
-#include "server/page/api_pages.h"
-#include "server/page/client_pages.h"
-#include "server/page/overview.h"
-#include "server/planned_stop.h"
-#include "server/process_host.h"
+#include "server/metrics/archive_metrics.h"
+#include "server/metrics/metrics.h"
+#include "server/process/certificate_metrics.h"
+#include "server/process/config/api_urls.h"
+#include "server/process/config/flags.h"
+#include "server/process/logging/logging.h"
+#include "server/process/member_token_gate.h"
+#include "server/process/planned_stop.h"
+#include "server/process/process_host.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/archiving.h"
+#include "server/process/startup/encryption_file.h"
+#include "server/process/startup/etcd_files.h"
+#include "server/process/startup/file_limits.h"
+#include "server/process/startup/founding.h"
+#include "server/process/startup/grown_marker.h"
+#include "server/process/startup/keyring_check.h"
+#include "server/process/startup/listeners.h"
+#include "server/process/startup/membership.h"
+#include "server/process/startup/memory_limits.h"
+#include "server/process/startup/reloader.h"
+#include "server/process/startup/request_log.h"
+#include "server/process/startup/tls_policies.h"
+#include "server/process/webui/api_pages.h"
+#include "server/process/webui/client_pages.h"
+#include "server/process/webui/overview.h"
 #include "server/replica/member/replica_node.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/startup/api_options.h"
-#include "server/startup/archiving.h"
-#include "server/startup/encryption_file.h"
-#include "server/startup/etcd_files.h"
-#include "server/startup/file_limits.h"
-#include "server/startup/founding.h"
-#include "server/startup/grown_marker.h"
-#include "server/startup/keyring_check.h"
-#include "server/startup/listeners.h"
-#include "server/startup/membership.h"
-#include "server/startup/memory_limits.h"
-#include "server/startup/reloader.h"
-#include "server/startup/request_log.h"
-#include "server/startup/tls_policies.h"
 #include "server/storage/background_thread.h"
 #include "server/storage/layout.h"
 
@@ -125,7 +125,7 @@ absl::StatusOr<replica::AutoCompactor::Options> AutoCompactionOf(const Config& c
 }
 
 // The member starts before the web UI, which has the figures. Null until then.
-using Reporter = std::shared_ptr<std::atomic<page::Overview*>>;
+using Reporter = std::shared_ptr<std::atomic<webui::Overview*>>;
 
 absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
     const Config& config, const FileLimits& files, std::shared_ptr<net::TlsPolicy> tls,
@@ -174,7 +174,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
       storage::MakePosixFileSystem(options.syncs), member.data_dir + storage::kReservePath);
   member.delays = MakeDelays(config);
   auto report = [reporter = std::move(reporter)] {
-    page::Overview* const overview = *reporter;
+    webui::Overview* const overview = *reporter;
     return overview == nullptr ? "" : overview->ReportText();
   };
   options.host = std::make_shared<ProcessHost>(
@@ -211,10 +211,10 @@ absl::StatusOr<etcd::AuthOptions> AuthOptionsOf(const Config& config) {
   return auth;
 }
 
-admin::LogFacts LogFactsOf(const replica::Member& member) {
-  static_assert(storage::Wal::kBuckets == admin::kDiskBuckets + 1);
+metrics::LogFacts LogFactsOf(const replica::Member& member) {
+  static_assert(storage::Wal::kBuckets == metrics::kDiskBuckets + 1);
   const storage::Wal::Stats& stats = member.wal_stats();
-  admin::LogFacts facts;
+  metrics::LogFacts facts;
   for (size_t i = 0; i < stats.syncs.size(); ++i) facts.syncs.counts[i] = stats.syncs[i];
   facts.syncs.sum_seconds = static_cast<double>(stats.sync_nanoseconds) / 1e9;
   facts.writes = {.counts = stats.writes.counts(), .sum_seconds = stats.writes.sum()};
@@ -322,9 +322,9 @@ struct Server::Impl {
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
   std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes and OpenAPI
   std::unique_ptr<net::IoThreads> api_handshakes;
-  std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
-  std::unique_ptr<page::ClientPages> client_pages;
-  std::unique_ptr<page::ApiPages> api_pages;
+  std::unique_ptr<webui::Overview> overview;  // asks the other members on the first I/O thread
+  std::unique_ptr<webui::ClientPages> client_pages;
+  std::unique_ptr<webui::ApiPages> api_pages;
   bool serves_page_to_anybody = true;
   std::unique_ptr<net::Server> clients;
   std::unique_ptr<net::Server> metrics;
@@ -337,15 +337,15 @@ struct Server::Impl {
   bool stopped = false;
 
   bool Published() const;
-  admin::MetricsSources Sources(const Config& config);
+  metrics::MetricsSources Sources(const Config& config);
   absl::Status StartFaces(const Config& config);
-  void AddApiMetrics(const std::string& name, admin::Page& metrics_page) const;
+  void AddApiMetrics(const std::string& name, metrics::Page& metrics_page) const;
   void MakePage(const Config& config);
   absl::Status StartListeners(const Config& config);
   void RenewCertificates(std::shared_ptr<const Config> config, absl::Time checked);
 };
 
-admin::MetricsSources Server::Impl::Sources(const Config& config) {
+metrics::MetricsSources Server::Impl::Sources(const Config& config) {
   return {
       .member = node->member(),
       .counters = node->member().counters(),
@@ -361,8 +361,8 @@ admin::MetricsSources Server::Impl::Sources(const Config& config) {
       .extensive = config.metrics == "extensive"};
 }
 
-void Server::Impl::AddApiMetrics(const std::string& name, admin::Page& metrics_page) const {
-  admin::AddProcess(metrics_page);
+void Server::Impl::AddApiMetrics(const std::string& name, metrics::Page& metrics_page) const {
+  metrics::AddProcess(metrics_page);
   reloader.AddMetrics(name, metrics_page);
   const replica::Member& member = node->member();
   metrics_page.Gauge("apiserver_storage_size_bytes",
@@ -377,8 +377,8 @@ void Server::Impl::MakePage(const Config& config) {
   const std::vector<std::string> names = NamesOf(config);
   const bool api_has_page =
       kube_face != nullptr && !api_urls.empty() && !config.api.is_from_kube_apiserver;
-  overview = std::make_unique<page::Overview>(
-      page::OverviewOptions{
+  overview = std::make_unique<webui::Overview>(
+      webui::OverviewOptions{
           .sources = Sources(config),
           .own_facts = [this] { return facts->Read(); },
           .data_dir = config.data_dir,
@@ -391,15 +391,15 @@ void Server::Impl::MakePage(const Config& config) {
           .ask_member = std::bind_front(&replica::Member::AskActivity, &node->member())},
       io->executor(0));
   *reporter = overview.get();
-  client_pages = std::make_unique<page::ClientPages>(
+  client_pages = std::make_unique<webui::ClientPages>(
       *overview, names, api_has_page && KnowsUsers(config), *client_access);
   if (kube_face == nullptr || config.api.is_from_kube_apiserver) return;
-  api_pages = std::make_unique<page::ApiPages>(
+  api_pages = std::make_unique<webui::ApiPages>(
       *overview,
-      page::ApiPages::Options{.knows_users = KnowsUsers(config),
-                              .allows_anonymous = serves_page_to_anybody,
-                              .names = names,
-                              .tls = tls.api},
+      webui::ApiPages::Options{.knows_users = KnowsUsers(config),
+                               .allows_anonymous = serves_page_to_anybody,
+                               .names = names,
+                               .tls = tls.api},
       *kube_face, kube_face->local_copy());
 }
 
@@ -431,14 +431,14 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.facts = [this] { return facts->TextForClient(); };
   options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
   options.metrics_text = [this, config] {
-    admin::MetricsSources sources = Sources(config);
-    sources.add_health = [this, &config](admin::Page& metrics_page) {
+    metrics::MetricsSources sources = Sources(config);
+    sources.add_health = [this, &config](metrics::Page& metrics_page) {
       overview->AddMetrics(metrics_page);
       certificate_metrics.AddTo(config, metrics_page);
       if (archiving.thread != nullptr)
-        admin::AddArchive(archiving.thread->report(), archiving.feed->held_bytes(), metrics_page);
+        metrics::AddArchive(archiving.thread->report(), archiving.feed->held_bytes(), metrics_page);
     };
-    return admin::MetricsText(sources);
+    return metrics::MetricsText(sources);
   };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);

@@ -13,9 +13,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
+#include "server/process/startup/membership.h"
 #include "server/replica/peers/peer_transport.h"
-#include "server/startup/membership.h"
 
 namespace pintle::server {
 

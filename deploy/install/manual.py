@@ -4,7 +4,7 @@
   deploy/install/manual.py BINARY DIR       writes man1/, bash/, zsh/ and fish/ to DIR
   deploy/install/manual.py BINARY FILE.md   writes the flag reference: docs/configuration.md
 
-cmake --install calls it (cmake/Install.cmake). The help comes from the tables of flags (server/config) and of commands
+cmake --install calls it (cmake/Install.cmake). The help comes from the tables of flags (server/process/config) and of commands
 (server/cli/commands.cc), in one format.
 """
 

@@ -23,6 +23,7 @@ pintle_sources(pintle_server
     cluster/setup.cc
     cluster/tokens.cc
     command/context.cc
+    command/serve.cc
     commands.cc
     controllers/controllers_command.cc
     core/columns.cc

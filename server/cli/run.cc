@@ -10,16 +10,16 @@
 #include "base/architecture.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/cli/command/serve.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/help.h"
 #include "server/cli/member/procedures.h"
-#include "server/config/flags.h"
 #include "server/etcd/version.h"
-#include "server/keyring/hidden_tokens.h"
 #include "server/kube/request/build_commit.h"
-#include "server/logging/logging.h"
-#include "server/serve.h"
+#include "server/process/config/flags.h"
+#include "server/process/keyring/hidden_tokens.h"
+#include "server/process/logging/logging.h"
 
 namespace pintle::server::cli {
 namespace {

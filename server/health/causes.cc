@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "server/backup/status_text.h"
+#include "server/convert/backup/status_text.h"
 
 namespace pintle::server::health {
 namespace {

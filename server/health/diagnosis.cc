@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/shell_word.h"
 #include "server/activity/printable.h"
-#include "server/backup/status_text.h"
+#include "server/convert/backup/status_text.h"
 #include "server/health/agreement.h"
 #include "server/health/archive_findings.h"
 #include "server/health/causes.h"

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "server/convert/offline/stopped_member.h"
 #include "server/health/previous_release/timeline_record.h"
 #include "server/health/survey.h"
-#include "server/offline/stopped_member.h"
 #include "server/replica/timelines/meeting.h"
 
 namespace pintle::server::health {

@@ -10,11 +10,11 @@ if(git_output MATCHES "^([0-9a-f]+)\n([^\n]+)")
   endif()
 endif()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc @ONLY CONTENT
-"#include \"server/admin/build_info.h\"
+"#include \"server/metrics/build_info.h\"
 #include \"server/kube/request/build_commit.h\"
 
-const char* pintle::server::admin::Release() { return \"@PROJECT_VERSION@\"; }
-const char* pintle::server::admin::Commit() { return \"@commit@\"; }
+const char* pintle::server::metrics::Release() { return \"@PROJECT_VERSION@\"; }
+const char* pintle::server::metrics::Commit() { return \"@commit@\"; }
 const char* pintle::server::kube::BuildCommit() { return \"pintle-@PROJECT_VERSION@+@commit@\"; }
 ")
 pintle_library(pintle_commit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc)

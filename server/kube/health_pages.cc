@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "object/text.h"
-#include "server/admin/page.h"
 #include "server/kube/admission/plugin_times.h"
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/controlplane/control_plane.h"
@@ -17,6 +16,7 @@
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/encryption/encryption.h"
+#include "server/metrics/page.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -179,7 +179,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   std::string quorum_error_, vote_error_, bootstrap_error_, keys_error_;
 };
 
-void AddAuditMetrics(const KubeOptions& options, admin::Page& page) {
+void AddAuditMetrics(const KubeOptions& options, metrics::Page& page) {
   const AuditSink* audit = options.audit.get();
   page.Counter("apiserver_audit_event_total", "Audit events that were sent to the log.",
                audit == nullptr ? 0 : static_cast<double>(audit->events));
@@ -206,7 +206,7 @@ void AddAuditMetrics(const KubeOptions& options, admin::Page& page) {
                static_cast<double>(webhook->held_bytes()));
 }
 
-void AddEncryptionMetrics(const Encryption& encryption, admin::Page& page) {
+void AddEncryptionMetrics(const Encryption& encryption, metrics::Page& page) {
   const Encryption::RulesPtr rules = encryption.rules();
   for (const auto& [labels, count] : encryption.transformations().Read()) {
     page.Counter("apiserver_storage_transformation_operations_total",
@@ -229,7 +229,7 @@ void AddEncryptionMetrics(const Encryption& encryption, admin::Page& page) {
 
 void SendMetrics(FaceContext& face, const Reply& reply) {
   DropOutdatedSeries(face);
-  admin::Page page;
+  metrics::Page page;
   face.metrics->AddTo(page, *face.kinds.registry(), face.store.view());
   face.flow.AddTo(page);
   AddAuditMetrics(face.options, page);
@@ -244,7 +244,7 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
 // The results of the last probes. Running the checks would outlast a scrape when there is no
 // quorum.
 void SendIndicators(const FaceContext& face, const Reply& reply) {
-  admin::Page page;
+  metrics::Page page;
   face.metrics->AddHealthChecksTo(page);
   page.Gauge("process_start_time_seconds", "When the API server started.",
              static_cast<double>(absl::ToUnixSeconds(face.started)));

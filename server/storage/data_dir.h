@@ -17,7 +17,7 @@
 // Claim refuses, with one line that says what to do, and touches nothing: a folder with foreign
 // files, one that another process holds, one of another member or cluster, and a --wal-dir that is
 // not where its log lies (FAILED_PRECONDITION); that of a member that was an etcd's lies within
-// etcd's (server/startup/etcd_files.h).
+// etcd's (server/process/startup/etcd_files.h).
 // DATA_LOSS: both copies of the identity are damaged, or the log and its witness are gone. Threads:
 // any.
 #pragma once
@@ -44,7 +44,7 @@ struct DataDirId {
   friend bool operator==(const DataDirId&, const DataDirId&) = default;
 };
 
-// How the store is kept. Only a conversion changes it (server/conversion/conversion.h).
+// How the store is kept. Only a conversion changes it (server/convert/conversion/conversion.h).
 enum class DataDirFormat : uint8_t { kLeveldb = 2, kSegments = 3 };
 
 class DataDir {

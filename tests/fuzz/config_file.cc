@@ -1,6 +1,6 @@
 // What --config-file may name: any bytes. Read twice, they mean the same or are refused in the same
 // one line.
-#include "server/config/config_file.h"
+#include "server/process/config/config_file.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // An etcd's log after anything has happened to it: any bytes, good files that something has
 // damaged, or a good one with any entry (the first byte says which). It is read or refused with a
 // reason; what it gives back has no gaps, and can be taken over or is refused with a reason, too.
-#include "server/takeover/etcd_wal.h"
+#include "server/convert/takeover/etcd_wal.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,10 +9,10 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "server/takeover/etcd_entry.h"
+#include "server/convert/takeover/etcd_entry.h"
 #include "tests/fuzz/edits.h"
+#include "tests/unit/server/convert/takeover/etcd_log.h"
 #include "tests/unit/server/storage/memory_file_system.h"
-#include "tests/unit/server/takeover/etcd_log.h"
 
 namespace pintle::server::takeover {
 namespace {

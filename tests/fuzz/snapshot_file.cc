@@ -7,11 +7,11 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "server/backup/bolt_format.h"
-#include "server/backup/bolt_writer.h"
-#include "server/backup/etcd_schema.h"
-#include "server/backup/etcd_snapshot.h"
-#include "server/backup/restore.h"
+#include "server/convert/backup/bolt_format.h"
+#include "server/convert/backup/bolt_writer.h"
+#include "server/convert/backup/etcd_schema.h"
+#include "server/convert/backup/etcd_snapshot.h"
+#include "server/convert/backup/restore.h"
 #include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/lineage/stamp.h"
 #include "server/replica/membership/timeline.h"

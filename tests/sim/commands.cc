@@ -7,14 +7,14 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/backup/backup_file.h"
+#include "server/convert/backup/backup_file.h"
+#include "server/convert/offline/stopped_member.h"
 #include "server/health/diagnosis.h"
 #include "server/health/gathering.h"
 #include "server/health/quorum_rules.h"
 #include "server/health/replica_facts.h"
 #include "server/health/serving.h"
 #include "server/health/trial_rules.h"
-#include "server/offline/stopped_member.h"
 #include "server/replica/errors.h"
 
 namespace pintle::sim {

@@ -125,7 +125,7 @@ class FoundingSimulation final : public ScriptedCluster {
     }
   }
 
-  // As server/startup/founding.cc, with one round for each call.
+  // As server/process/startup/founding.cc, with one round for each call.
   void Start(Place place) {
     SimMember& machine = *machines_[place];
     if (machine.running() || yielded_.contains(place)) return;

@@ -2,9 +2,10 @@
 // Member that runs on them while its process is up. A place is one member's for ever: the next one
 // that is added gets a place of its own.
 //
-// A member that joins asks the others who it is, as the server does (server/startup/membership.cc),
-// before its first start. One whose data is wiped comes back as its operator's service file says:
-// with an empty data-dir, and with the members that the cluster began with if it was one of them.
+// A member that joins asks the others who it is, as the server does
+// (server/process/startup/membership.cc), before its first start. One whose data is wiped comes
+// back as its operator's service file says: with an empty data-dir, and with the members that the
+// cluster began with if it was one of them.
 //
 // Time passes between the Steps of the member, never inside one. A crash may fall into the middle
 // of a step (Freeze): the step runs to its end, and nothing of the rest reaches disk, network or

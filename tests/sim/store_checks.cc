@@ -12,8 +12,8 @@
 #include "base/status_macros.h"
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
-#include "server/backup/etcd_export.h"
-#include "server/backup/store_filler.h"
+#include "server/convert/backup/etcd_export.h"
+#include "server/convert/backup/store_filler.h"
 
 namespace pintle::sim {
 namespace {

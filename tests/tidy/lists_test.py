@@ -131,7 +131,7 @@ class FullCheck(unittest.TestCase):
         return [line.split()[0] for line in self.full("--list", "--since", commit).stdout.splitlines()]
 
     def test_changes_choose_the_parts(self):
-        self.write("server/page/README.md")
+        self.write("server/process/webui/README.md")
         self.assertEqual(self.chosen(), [])
         self.write("docs/backup.md")
         self.assertEqual(self.chosen(), ["guides"])

@@ -3,7 +3,7 @@
 import re
 
 TABLE = "tests/README.md"
-FLAG_TABLES = re.compile(r"server/config/flag_table\w*\.cc$")
+FLAG_TABLES = re.compile(r"server/process/config/flag_table\w*\.cc$")
 # What builds members and servers for many tests. A single test's options are its subject.
 FIXTURES = re.compile(r"deploy/cluster\.py$|tests/(lib/(?!kube_apiserver)\w+\.py|e2e/(\w+/)?(?!test_|etcdctl_)\w+\.py|"
                       r"upstream/(apiserver/servers\.py|etcd_grpc/run|etcd_http/pair\.py)|"

@@ -22,12 +22,12 @@ MAY_INCLUDE = [
     ("net/", ["base/", "net/"]),
     ("proto/", ["proto/"]),
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
-    ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
+    ("server/convert/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/convert/backup/"]),
     ("server/archive/", ["base/", "kv/", "proto/", "server/storage/", "server/replica/", "server/archive/"]),
-    ("server/takeover/", ["base/", "raft/", "kv/", "proto/", "server/storage/", "server/replica/", "server/backup/",
-                          "server/takeover/", "server/offline/", "net/io/listen.h", "net/tls/"]),
-    ("server/offline/", ["base/", "kv/", "server/storage/", "server/replica/", "server/conversion/", "server/offline/"]),
-    ("server/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/backup/", "server/conversion/"]),
+    ("server/convert/takeover/", ["base/", "raft/", "kv/", "proto/", "server/storage/", "server/replica/", "server/convert/backup/",
+                          "server/convert/takeover/", "server/convert/offline/", "net/io/listen.h", "net/tls/"]),
+    ("server/convert/offline/", ["base/", "kv/", "server/storage/", "server/replica/", "server/convert/conversion/", "server/convert/offline/"]),
+    ("server/convert/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/convert/backup/", "server/convert/conversion/"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
                          "kv/backend.h", "kv/record/gap.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
@@ -35,33 +35,33 @@ MAY_INCLUDE = [
                          "net/tls/tls_policy.h", "net/tls/pre_shared_key.h",
                          "server/storage/", "server/replica/"]),
     ("server/activity/", ["base/", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),
-    ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/",
+    ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/convert/backup/",
                       "server/activity/", "server/etcd/"]),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/kube/",
-                      "server/activity/", "server/admin/page.h"]),
-    ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
+                      "server/activity/", "server/metrics/page.h"]),
+    ("server/metrics/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/metrics/",
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
-    ("server/health/", ["base/", "proto/", "server/health/", "server/replica/", "server/backup/status_text.h",
-                        "kv/mvcc/alarm_set.h", "server/offline/stopped_member.h", "server/archive/report.h",
+    ("server/health/", ["base/", "proto/", "server/health/", "server/replica/", "server/convert/backup/status_text.h",
+                        "kv/mvcc/alarm_set.h", "server/convert/offline/stopped_member.h", "server/archive/report.h",
                         "server/activity/printable.h", "net/io/connect_failure.h"]),
-    ("server/page/", ["base/", "kv/", "watch/", "proto/", "net/", "server/admin/", "server/health/", "server/replica/", "server/page/",
+    ("server/process/webui/", ["base/", "kv/", "watch/", "proto/", "net/", "server/metrics/", "server/health/", "server/replica/", "server/process/webui/",
                       "server/activity/", "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
-    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/meta/model.h", "server/kube/request/",
+    ("server/process/config/", ["base/", "object/", "net/", "server/process/config/", "server/process/keyring/", "server/kube/meta/model.h", "server/kube/request/",
                         "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
                         "server/kube/audit/audit_policy.h", "server/kube/audit/audit_webhook_options.h",
                         "server/kube/authorization/authorization_config.h"]),
-    ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h",
-                         "server/keyring/hidden_tokens.h"]),
-    ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
-                         "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/offline/",
-                         "server/storage/", "server/takeover/", "server/backup/progress.h",
-                         "server/activity/", "server/admin/page.h"]),
+    ("server/process/logging/", ["base/", "net/", "server/process/config/", "server/process/logging/", "server/kube/audit/audit.h",
+                         "server/process/keyring/hidden_tokens.h"]),
+    ("server/process/startup/", ["base/", "kv/", "raft/", "net/", "server/process/config/", "server/process/logging/", "server/process/startup/",
+                         "server/archive/", "server/convert/conversion/", "server/process/keyring/", "server/kube/", "server/replica/", "server/convert/offline/",
+                         "server/storage/", "server/convert/takeover/", "server/convert/backup/progress.h",
+                         "server/activity/", "server/metrics/page.h"]),
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
-    ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
-                             "client/controllers/controller_choice.h", "server/serve.h", "server/kube/kube_face.h",
-                             "server/logging/", "server/storage/descriptor.h"]),
+    ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/process/config/", "server/cli/", "server/etcd/version.h",
+                             "client/controllers/controller_choice.h", "server/cli/command/serve.h", "server/kube/kube_face.h",
+                             "server/process/logging/", "server/storage/descriptor.h"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/",
                       "tests/lib/checker/"]),
@@ -79,8 +79,9 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "activity", "backup", "archive", "conversion", "offline", "takeover", "etcd",
-                "health", "admin", "kube", "page", "keyring", "config", "logging", "startup", ".", "cli"],
+    "server/": ["storage", "replica", "activity", "convert", "archive", "etcd", "health", "metrics", "kube", "process", ".", "cli"],
+    "server/convert/": ["backup", "conversion", "offline", "takeover"],
+    "server/process/": ["webui", "keyring", "config", "logging", "startup", "."],
     "server/replica/": [".", "codec", "lineage", "membership", "previous_release", "peers", "core", "cluster", "time",
                         "timelines", "store", "recovery", "space", "integrity", "damage", "snapshots", "requests", "leases",
                         "apply", "workers", "member"],
@@ -105,6 +106,8 @@ WIRING = ("kv/store.cc", "server/main.cc", "server/replica/archive_feed.h")
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
                      "server::cli", "server::archive")
+# These directories only group others, and add nothing to their namespaces.
+GROUPS = re.compile(r"^server/(convert|process)/")
 # These libraries are no part of the one in the directory above them, and have a namespace of their own.
 LIBRARY_NAMESPACES = {"base/crypto/": "pintle::crypto", "object/model/": "pintle::model"}
 # The installed client library is built from these directories, and must not need those libraries.
@@ -115,14 +118,14 @@ NOT_INSTALLED = (*LIBRARY_NAMESPACES, "base/crc32c.h")
 THIRD_PARTY = [
     (re.compile(r"^(asio|nghttp2/|openssl/(?!sha))"),
      ("net/", "tests/unit/net/", "server/replica/member/replica_loop", "server/replica/peers/",
-      "server/backup/sha256", "tests/unit/server/replica/peer_transport_test", "tests/unit/server/replica/peer_stream_test",
+      "server/convert/backup/sha256", "tests/unit/server/replica/peer_transport_test", "tests/unit/server/replica/peer_stream_test",
       "server/main.cc", "server/server.cc", "base/crypto/", "tests/unit/server/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/unit/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
     (re.compile(r"^isa-l/"), ("base/crc32c.cc", "server/kube/response/gzip_encoder.cc")),
-    (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/cli/", "tests/")),
+    (re.compile(r"^spdlog/"), ("base/log.cc", "server/process/logging/", "server/cli/", "tests/")),
     (re.compile(r"^CLI/"), ("server/cli/", "bench/", "tests/")),
-    (re.compile(r"^leveldb/"), ("server/storage/", "server/conversion/", "tests/")),
+    (re.compile(r"^leveldb/"), ("server/storage/", "server/convert/conversion/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
     (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.", "base/crypto/")),
 ]
@@ -288,7 +291,7 @@ def check_core_is_pure(path, text):
 def check_namespace(path, text):
     if not path.endswith(CODE) or path.startswith(("tests/", "bench/")):
         return []
-    folder = "::".join(["pintle"] + path.split("/")[:-1])
+    folder = "::".join(["pintle"] + GROUPS.sub("server/", path).split("/")[:-1])
     shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]
     for directory, namespace in LIBRARY_NAMESPACES.items():
         if path.startswith(directory):
@@ -330,10 +333,10 @@ def check_wall_clock(path, text):
 
 # A pattern, the only files of the product that may have it, and the reader that others use.
 READERS = [
-    (r'\bi?fstream\b(?!>)|\bfopen\(.*"rb?"|YAML::LoadFile', ("base/small_file.cc", "server/logging/rotating_file.cc"),
+    (r'\bi?fstream\b(?!>)|\bfopen\(.*"rb?"|YAML::LoadFile', ("base/small_file.cc", "server/process/logging/rotating_file.cc"),
      "base/small_file.h"),
     (r"absl::ParseDuration", ("base/go_duration.cc",), "base/go_duration.h"),
-    (r'"unixs\b|(==|starts_with\() ?"unix"', ("base/address.cc", "server/config/config.h"), "base/address.h"),
+    (r'"unixs\b|(==|starts_with\() ?"unix"', ("base/address.cc", "server/process/config/config.h"), "base/address.h"),
     # Admission's file has a user per host. The shared reader would make a sole user the default for all webhooks.
     (r'"current-context"', ("object/kubeconfig.cc", "server/kube/webhook/kubeconfig.cc"), "object/kubeconfig.h"),
 ]

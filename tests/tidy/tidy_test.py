@@ -56,7 +56,7 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_inner_layers, "server/server.cc", '#include "server/cli/host/installation.h"\n')
         self.fails(rules.check_inner_layers, "net/io/x.cc", '#include "net/http/http.h"\n')
         self.fails(rules.check_inner_layers, "kv/x.h", '#include "kv/mvcc/txn.h"\n')
-        self.fails(rules.check_inner_layers, "server/keyring/x.cc", '#include "server/config/config.h"\n')
+        self.fails(rules.check_inner_layers, "server/process/keyring/x.cc", '#include "server/process/config/config.h"\n')
         self.fails(rules.check_inner_layers, "server/replica/core/x.cc", '#include "server/replica/workers/driver.h"\n')
         self.fails(rules.check_inner_layers, "net/unlisted/x.cc", "")
         self.passes(rules.check_inner_layers, "net/client/x.cc", '#include "net/server.h"\n#include "net/io/dial.h"\n')

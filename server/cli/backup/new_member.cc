@@ -11,16 +11,16 @@
 #include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/archive/reader/own_series.h"
-#include "server/backup/origin.h"
-#include "server/backup/status_text.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/past/backup_place.h"
 #include "server/cli/past/export.h"
-#include "server/startup/api_options.h"
-#include "server/startup/archiving.h"
-#include "server/startup/founding.h"
-#include "server/startup/tls_policies.h"
+#include "server/convert/backup/origin.h"
+#include "server/convert/backup/status_text.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/archiving.h"
+#include "server/process/startup/founding.h"
+#include "server/process/startup/tls_policies.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/directory_bucket.h"
-#include "server/backup/etcd_schema.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
+#include "server/convert/backup/etcd_schema.h"
 
 namespace pintle::server::cli {
 namespace {

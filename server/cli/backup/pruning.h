@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/backup/origin.h"
 #include "server/cli/past/backup_place.h"
+#include "server/convert/backup/origin.h"
 
 namespace pintle::server::cli {
 

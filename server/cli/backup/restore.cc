@@ -15,8 +15,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "server/backup/origin.h"
-#include "server/backup/status_text.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
@@ -25,11 +23,13 @@
 #include "server/cli/member/joiner.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
-#include "server/keyring/member_addresses.h"
-#include "server/startup/etcd_files.h"
-#include "server/startup/membership.h"
+#include "server/convert/backup/origin.h"
+#include "server/convert/backup/status_text.h"
+#include "server/convert/takeover/origin.h"
+#include "server/process/keyring/member_addresses.h"
+#include "server/process/startup/etcd_files.h"
+#include "server/process/startup/membership.h"
 #include "server/storage/log/checked_text.h"
-#include "server/takeover/origin.h"
 
 namespace pintle::server::cli {
 namespace {

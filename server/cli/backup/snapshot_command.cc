@@ -14,9 +14,6 @@
 #include "base/bounded_json.h"
 #include "base/shell_word.h"
 #include "base/status_macros.h"
-#include "server/backup/etcd_snapshot.h"
-#include "server/backup/restore.h"
-#include "server/backup/status_text.h"
 #include "server/cli/backup/new_member.h"
 #include "server/cli/backup/save.h"
 #include "server/cli/command/functions.h"
@@ -26,7 +23,10 @@
 #include "server/cli/member/procedures.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/past/scratch.h"
-#include "server/config/config.h"
+#include "server/convert/backup/etcd_snapshot.h"
+#include "server/convert/backup/restore.h"
+#include "server/convert/backup/status_text.h"
+#include "server/process/config/config.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
-#include "server/config/keyring_config.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/config/keyring_config.h"
+#include "server/process/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 
 namespace pintle::server::cli {

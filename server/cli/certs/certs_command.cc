@@ -15,12 +15,12 @@
 #include "server/cli/client/connector.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
-#include "server/config/keyring_config.h"
-#include "server/keyring/keyring.h"
-#include "server/keyring/kubeconfig.h"
-#include "server/keyring/member_addresses.h"
-#include "server/keyring/member_certificates.h"
-#include "server/keyring/rotation.h"
+#include "server/process/config/keyring_config.h"
+#include "server/process/keyring/keyring.h"
+#include "server/process/keyring/kubeconfig.h"
+#include "server/process/keyring/member_addresses.h"
+#include "server/process/keyring/member_certificates.h"
+#include "server/process/keyring/rotation.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::cli {

@@ -16,7 +16,7 @@
 #include "server/cli/client/connector.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
-#include "server/keyring/join_objects.h"
+#include "server/process/keyring/join_objects.h"
 
 namespace pintle::server::cli {
 namespace {

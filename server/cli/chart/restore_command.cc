@@ -16,17 +16,17 @@
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/writer/archiver.h"
-#include "server/backup/status_text.h"
 #include "server/cli/backup/new_member.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/stateful_set.h"
-#include "server/startup/api_options.h"
-#include "server/startup/founding.h"
-#include "server/startup/listeners.h"
-#include "server/startup/tls_policies.h"
+#include "server/convert/backup/status_text.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/founding.h"
+#include "server/process/startup/listeners.h"
+#include "server/process/startup/tls_policies.h"
 
 namespace pintle::server::cli {
 namespace {

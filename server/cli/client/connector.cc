@@ -11,8 +11,8 @@
 #include "net/tls/expiring_clients.h"
 #include "net/tls/own_issuer.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/config/api_urls.h"
-#include "server/keyring/member_certificates.h"
+#include "server/process/config/api_urls.h"
+#include "server/process/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
 namespace {

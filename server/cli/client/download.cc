@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/backup/backup_file.h"
-#include "server/backup/sha256.h"
+#include "server/convert/backup/backup_file.h"
+#include "server/convert/backup/sha256.h"
 #include "server/etcd/cluster/backup_receipt.h"
 #include "server/storage/file_system.h"
 

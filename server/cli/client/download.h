@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/backup/progress.h"
 #include "server/cli/client/client.h"
+#include "server/convert/backup/progress.h"
 
 namespace pintle::server::cli {
 

@@ -12,7 +12,7 @@
 #include "server/cli/cluster/tokens.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/host/local_address.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -32,9 +32,9 @@
 #include "server/cli/host/directory_lock.h"
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/own_writes.h"
-#include "server/config/config_file.h"
-#include "server/config/doubts.h"
-#include "server/keyring/member_certificates.h"
+#include "server/process/config/config_file.h"
+#include "server/process/config/doubts.h"
+#include "server/process/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/cluster/setup.h"
-#include "server/keyring/join_token.h"
+#include "server/process/keyring/join_token.h"
 
 namespace pintle::server::cli {
 

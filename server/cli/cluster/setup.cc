@@ -19,11 +19,11 @@
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
-#include "server/config/default_host.h"
-#include "server/config/keyring_config.h"
 #include "server/health/join_rules.h"
 #include "server/health/links.h"
-#include "server/startup/founding.h"
+#include "server/process/config/default_host.h"
+#include "server/process/config/keyring_config.h"
+#include "server/process/startup/founding.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -16,8 +16,8 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/cluster_changes.h"
-#include "server/config/keyring_config.h"
-#include "server/keyring/join_token.h"
+#include "server/process/config/keyring_config.h"
+#include "server/process/keyring/join_token.h"
 #include "server/replica/peers/peer_address.h"
 
 namespace pintle::server::cli {

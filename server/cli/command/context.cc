@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/human_units.h"
 #include "base/status_macros.h"
-#include "server/config/doubts.h"
-#include "server/config/flag_setters.h"
-#include "server/keyring/join_token.h"
+#include "server/process/config/doubts.h"
+#include "server/process/config/flag_setters.h"
+#include "server/process/keyring/join_token.h"
 
 namespace pintle::server::cli {
 namespace {

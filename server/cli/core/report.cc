@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "base/advice.h"
 #include "base/mutex.h"
-#include "server/keyring/hidden_tokens.h"
+#include "server/process/keyring/hidden_tokens.h"
 
 namespace pintle::server::cli {
 namespace {

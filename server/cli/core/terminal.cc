@@ -18,9 +18,9 @@
 #include "base/mutex.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
-#include "server/backup/status_text.h"
 #include "server/cli/core/columns.h"
 #include "server/cli/core/report.h"
+#include "server/convert/backup/status_text.h"
 #include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {

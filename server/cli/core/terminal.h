@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/backup/progress.h"
+#include "server/convert/backup/progress.h"
 
 namespace pintle::server::cli {
 

@@ -11,12 +11,12 @@
 
 #include "base/status_macros.h"
 #include "server/cli/command/context.h"
+#include "server/cli/command/serve.h"
 #include "server/cli/envtest/controllers_process.h"
 #include "server/cli/envtest/handover.h"
-#include "server/config/apiserver_flag_table.h"
-#include "server/config/apiserver_flags.h"
-#include "server/config/flag_setters.h"
-#include "server/serve.h"
+#include "server/process/config/apiserver_flag_table.h"
+#include "server/process/config/apiserver_flags.h"
+#include "server/process/config/flag_setters.h"
 
 namespace pintle::server::cli::envtest {
 namespace {

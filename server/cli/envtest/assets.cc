@@ -16,7 +16,7 @@
 #include "server/cli/core/report.h"
 #include "server/cli/envtest/apiserver_program.h"
 #include "server/cli/envtest/files.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 
 namespace pintle::server::cli::envtest {
 namespace {

@@ -19,7 +19,7 @@
 #include "client/controllers/controller_choice.h"
 #include "net/tls/certificates.h"
 #include "server/cli/envtest/files.h"
-#include "server/config/flag_setters.h"
+#include "server/process/config/flag_setters.h"
 
 namespace pintle::server::cli::envtest {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 
 namespace pintle::server::cli::envtest {
 

@@ -9,7 +9,7 @@
 #include "server/cli/envtest/assets.h"
 #include "server/cli/envtest/etcd_program.h"
 #include "server/kube/kube_face.h"
-#include "server/logging/logging.h"
+#include "server/process/logging/logging.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -16,11 +16,11 @@
 
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/cli/command/serve.h"
 #include "server/cli/envtest/files.h"
 #include "server/cli/envtest/handover.h"
-#include "server/config/flag_setters.h"
 #include "server/etcd/version.h"
-#include "server/serve.h"
+#include "server/process/config/flag_setters.h"
 
 namespace pintle::server::cli::envtest {
 namespace {

@@ -13,11 +13,11 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "server/convert/takeover/layout.h"
+#include "server/convert/takeover/live_files.h"
 #include "server/storage/foreign_files.h"
 #include "server/storage/peer_notes.h"
 #include "server/storage/set_aside.h"
-#include "server/takeover/layout.h"
-#include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
 namespace {

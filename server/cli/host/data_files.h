@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
-#include "server/offline/stopped_member.h"
+#include "server/convert/offline/stopped_member.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"

@@ -18,7 +18,7 @@
 #include "server/archive/bucket/location.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/systemd_unit.h"
-#include "server/config/join_record.h"
+#include "server/process/config/join_record.h"
 
 namespace pintle::server::cli {
 namespace {

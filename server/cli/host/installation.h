@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "server/cli/host/member_process.h"
 #include "server/cli/host/supervisor.h"
-#include "server/config/config.h"
-#include "server/keyring/keyring.h"
+#include "server/process/config/config.h"
+#include "server/process/keyring/keyring.h"
 
 namespace pintle::server::cli {
 

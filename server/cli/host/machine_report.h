@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "server/certificate_metrics.h"
 #include "server/cli/host/installation.h"
+#include "server/process/certificate_metrics.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
 

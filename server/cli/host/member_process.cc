@@ -19,10 +19,10 @@
 #include "absl/strings/str_split.h"
 #include "base/old_glibc.h"
 #include "base/status_macros.h"
-#include "server/startup/backup_sidecar.h"
-#include "server/startup/proc.h"
+#include "server/convert/takeover/live_files.h"
+#include "server/process/startup/backup_sidecar.h"
+#include "server/process/startup/proc.h"
 #include "server/storage/layout.h"
-#include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
 namespace {

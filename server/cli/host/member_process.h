@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 #include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {

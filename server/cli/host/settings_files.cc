@@ -16,10 +16,10 @@
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
 #include "server/cli/host/data_files.h"
-#include "server/config/config_file.h"
-#include "server/config/keyring_config.h"
-#include "server/startup/grown_marker.h"
-#include "server/takeover/layout.h"
+#include "server/convert/takeover/layout.h"
+#include "server/process/config/config_file.h"
+#include "server/process/config/keyring_config.h"
+#include "server/process/startup/grown_marker.h"
 
 namespace pintle::server::cli {
 

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
-#include "server/config/join_record.h"
+#include "server/process/config/join_record.h"
 
 namespace pintle::server::cli {
 

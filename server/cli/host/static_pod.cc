@@ -13,11 +13,11 @@
 #include "base/status_macros.h"
 #include "object/model/codec/yaml_writer.h"
 #include "object/model/document/path.h"
+#include "server/convert/takeover/layout.h"
 #include "server/kube/request/config_object.h"
-#include "server/startup/proc.h"
+#include "server/process/startup/proc.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {

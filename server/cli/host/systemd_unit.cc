@@ -14,12 +14,12 @@
 #include "absl/strings/str_split.h"
 #include "base/shell_word.h"
 #include "base/status_macros.h"
-#include "server/backup/guard_file.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/systemctl.h"
 #include "server/cli/host/unit_launch.h"
+#include "server/convert/backup/guard_file.h"
+#include "server/convert/takeover/live_files.h"
 #include "server/storage/log/checked_text.h"
-#include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -29,7 +29,7 @@ absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& p
 absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string& path,
                                   const InspectOptions& options, std::ostream& out);
 
-// A snapshot file (server/backup/etcd_snapshot.h).
+// A snapshot file (server/convert/backup/etcd_snapshot.h).
 absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::string& path,
                                      const InspectOptions& options, std::ostream& out);
 

@@ -5,11 +5,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "server/activity/printable.h"
-#include "server/backup/etcd_schema.h"
-#include "server/backup/etcd_snapshot.h"
-#include "server/backup/origin.h"
 #include "server/cli/inspect/inspect.h"
 #include "server/cli/inspect/print_epochs.h"
+#include "server/convert/backup/etcd_schema.h"
+#include "server/convert/backup/etcd_snapshot.h"
+#include "server/convert/backup/origin.h"
 
 namespace pintle::server::cli::inspect {
 namespace {

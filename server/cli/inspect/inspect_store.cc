@@ -16,7 +16,7 @@
 #include "server/cli/client/live_keys.h"
 #include "server/cli/inspect/inspect.h"
 #include "server/cli/inspect/print_epochs.h"
-#include "server/conversion/leveldb_store.h"
+#include "server/convert/conversion/leveldb_store.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"

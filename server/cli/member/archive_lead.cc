@@ -17,7 +17,7 @@
 #include "server/archive/reader/lead.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/past/member_credentials.h"
-#include "server/logging/logging.h"
+#include "server/process/logging/logging.h"
 #include "server/replica/member/member.h"
 
 namespace pintle::server::cli {

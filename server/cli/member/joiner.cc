@@ -15,7 +15,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/local_address.h"
 #include "server/cli/host/settings_files.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 
 namespace pintle::server::cli {

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/member/procedures.h"
-#include "server/config/join_record.h"
+#include "server/process/config/join_record.h"
 
 namespace pintle::server::cli {
 

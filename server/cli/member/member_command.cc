@@ -4,7 +4,7 @@
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/procedures.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
 

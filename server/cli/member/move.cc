@@ -10,7 +10,7 @@
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/joiner.h"
 #include "server/cli/member/procedures.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
 

@@ -8,10 +8,10 @@
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "server/backup/backup_file.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
-#include "server/logging/logging.h"
+#include "server/convert/backup/backup_file.h"
+#include "server/process/logging/logging.h"
 #include "server/replica/member/member.h"
 
 namespace pintle::server::cli {

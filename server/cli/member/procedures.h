@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/backup/restore.h"
 #include "server/cli/client/connector.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
+#include "server/convert/backup/restore.h"
 #include "server/health/join_rules.h"
 
 namespace pintle::server::cli {

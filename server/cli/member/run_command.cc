@@ -10,15 +10,15 @@
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/command/serve.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
-#include "server/config/join_record.h"
+#include "server/convert/takeover/layout.h"
+#include "server/process/config/join_record.h"
+#include "server/process/startup/founding.h"
 #include "server/replica/membership/member_ids.h"
-#include "server/serve.h"
-#include "server/startup/founding.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {

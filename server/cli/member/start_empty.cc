@@ -4,8 +4,8 @@
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/procedures.h"
-#include "server/config/join_record.h"
-#include "server/startup/founding.h"
+#include "server/process/config/join_record.h"
+#include "server/process/startup/founding.h"
 
 namespace pintle::server::cli {
 

@@ -10,7 +10,7 @@
 #include "server/cli/migrate/api/api_switch.h"
 #include "server/cli/migrate/api/kubeadm_config.h"
 #include "server/cli/migrate/etcd/preflight.h"
-#include "server/takeover/live_files.h"
+#include "server/convert/takeover/live_files.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/migrate/etcd/coordinator.h"
+#include "server/convert/takeover/layout.h"
 #include "server/health/finding.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 

@@ -1,5 +1,5 @@
 // The ways back: to etcd's files, and to kubeadm's kube-apiserver.
-#include "server/takeover/rollback.h"
+#include "server/convert/takeover/rollback.h"
 
 #include <iostream>
 

@@ -12,13 +12,13 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/archive/reader/replayed_changes.h"
-#include "server/backup/etcd_schema.h"
-#include "server/backup/origin.h"
-#include "server/backup/store_filler.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/backup_place.h"
 #include "server/cli/past/scratch.h"
+#include "server/convert/backup/etcd_schema.h"
+#include "server/convert/backup/origin.h"
+#include "server/convert/backup/store_filler.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -11,10 +11,10 @@
 #include "base/status_macros.h"
 #include "re2/re2.h"
 #include "server/archive/format/encrypted_backup.h"
-#include "server/backup/backup_file.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
+#include "server/convert/backup/backup_file.h"
 #include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {

@@ -14,9 +14,9 @@
 #include "base/monotonic_clock.h"
 #include "base/mutex.h"
 #include "base/status_macros.h"
-#include "server/backup/status_text.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/scratch.h"
+#include "server/convert/backup/status_text.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
-#include "server/backup/backup_file.h"
 #include "server/cli/past/scratch.h"
+#include "server/convert/backup/backup_file.h"
 
 namespace pintle::server::cli {
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/location.h"
-#include "server/startup/proc.h"
+#include "server/process/startup/proc.h"
 
 namespace pintle::server::cli {
 namespace {

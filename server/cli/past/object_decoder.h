@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/past/object_keys.h"
-#include "server/startup/encryption_file.h"
+#include "server/process/startup/encryption_file.h"
 
 namespace pintle::server::cli {
 

@@ -18,7 +18,7 @@
 #include "server/cli/client/survey.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/past/member_credentials.h"
-#include "server/logging/logging.h"
+#include "server/process/logging/logging.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -18,12 +18,12 @@
 #include "kv/store.h"
 #include "server/archive/format/key_index.h"
 #include "server/archive/reader/in_parallel.h"
-#include "server/backup/restore.h"
 #include "server/cli/client/live_keys.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/export.h"
 #include "server/cli/past/scratch.h"
+#include "server/convert/backup/restore.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "kv/record/memory_backend.h"
 #include "server/cli/host/data_files.h"
-#include "server/conversion/leveldb_store.h"
+#include "server/convert/conversion/leveldb_store.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/manifest.h"

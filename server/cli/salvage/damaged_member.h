@@ -11,7 +11,7 @@
 #include "kv/backend.h"
 #include "kv/record/record.h"
 #include "server/archive/format/contents.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 #include "server/storage/log/wal_recovery.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/store/segment.h"

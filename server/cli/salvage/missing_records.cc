@@ -6,8 +6,8 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "server/cli/core/terminal.h"
-#include "server/conversion/leveldb_store.h"
-#include "server/conversion/resurrected_records.h"
+#include "server/convert/conversion/leveldb_store.h"
+#include "server/convert/conversion/resurrected_records.h"
 
 namespace pintle::server::cli {
 namespace {

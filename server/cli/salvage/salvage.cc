@@ -12,12 +12,12 @@
 #include "base/status_macros.h"
 #include "kv/store.h"
 #include "raft/membership.h"
-#include "server/backup/backup_file.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/scratch.h"
 #include "server/cli/salvage/log_replay.h"
 #include "server/cli/salvage/sources.h"
+#include "server/convert/backup/backup_file.h"
 #include "server/replica/member/replica_node.h"
 #include "server/storage/store/unlisted_segments.h"
 

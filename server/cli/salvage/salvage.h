@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/past/past.h"
 #include "server/cli/salvage/losses.h"
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 
 namespace pintle::server::cli {
 

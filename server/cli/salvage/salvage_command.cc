@@ -8,7 +8,7 @@
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/salvage/salvage.h"
-#include "server/logging/logging.h"
+#include "server/process/logging/logging.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "server/backup/status_text.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/status/upgrade_state.h"
+#include "server/convert/backup/status_text.h"
 #include "server/health/archive_findings.h"
 #include "server/health/causes.h"
 #include "server/health/diagnosis.h"

@@ -9,9 +9,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "server/activity/slow_requests.h"
-#include "server/backup/status_text.h"
 #include "server/cli/core/columns.h"
 #include "server/cli/core/terminal.h"
+#include "server/convert/backup/status_text.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/cli/client/connector.h"
-#include "server/keyring/member_certificates.h"
+#include "server/process/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
 

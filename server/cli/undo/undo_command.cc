@@ -23,7 +23,7 @@
 #include "server/cli/undo/past_objects.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
-#include "server/config/flag_setters.h"
+#include "server/process/config/flag_setters.h"
 
 namespace pintle::server::cli {
 namespace {

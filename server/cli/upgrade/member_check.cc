@@ -16,15 +16,15 @@
 #include "base/status_macros.h"
 #include "server/cli/past/scratch.h"
 #include "server/etcd/auth/auth_jwt.h"
-#include "server/keyring/member_certificates.h"
 #include "server/kube/kube_face.h"
-#include "server/startup/api_options.h"
-#include "server/startup/archiving.h"
-#include "server/startup/encryption_file.h"
-#include "server/startup/founding.h"
-#include "server/startup/keyring_check.h"
-#include "server/startup/known_data.h"
-#include "server/startup/tls_policies.h"
+#include "server/process/keyring/member_certificates.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/archiving.h"
+#include "server/process/startup/encryption_file.h"
+#include "server/process/startup/founding.h"
+#include "server/process/startup/keyring_check.h"
+#include "server/process/startup/known_data.h"
+#include "server/process/startup/tls_policies.h"
 
 namespace pintle::server::cli {
 namespace {

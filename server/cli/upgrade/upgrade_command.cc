@@ -19,8 +19,8 @@
 #include "server/cli/upgrade/member_check.h"
 #include "server/cli/upgrade/store_probe.h"
 #include "server/cli/upgrade/workload_check.h"
-#include "server/config/api_urls.h"
-#include "server/keyring/hidden_tokens.h"
+#include "server/process/config/api_urls.h"
+#include "server/process/keyring/hidden_tokens.h"
 
 namespace pintle::server::cli {
 namespace {

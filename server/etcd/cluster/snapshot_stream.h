@@ -1,5 +1,5 @@
 // SnapshotStream: one Maintenance.Snapshot call. The store as it stood when the call came, as an
-// etcd database file (server/backup/etcd_export.h) in pieces of 32 KiB, then its SHA-256.
+// etcd database file (server/convert/backup/etcd_export.h) in pieces of 32 KiB, then its SHA-256.
 //
 // Reading is done slice by slice on the member's background thread, so that neither apply nor this
 // connection waits; the next slice is read when the client has taken most of the last one. So a

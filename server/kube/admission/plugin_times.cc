@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "server/admin/page.h"
+#include "server/metrics/page.h"
 
 namespace pintle::server::kube {
 
-void PluginTimes::AddTo(admin::Page& page) const {
+void PluginTimes::AddTo(metrics::Page& page) const {
   for (size_t i = 0; i < series_.size(); ++i) {
     std::array<uint64_t, kEdges.size() + 1> counts{};
     std::ranges::copy(series_[i].counts, counts.begin());

@@ -11,7 +11,7 @@
 #include "server/kube/admission/admission_request.h"
 #include "server/kube/admission/plugins.h"
 
-namespace pintle::server::admin {
+namespace pintle::server::metrics {
 class Page;
 }
 
@@ -19,7 +19,7 @@ namespace pintle::server::kube {
 
 class PluginTimes {
  public:
-  void AddTo(admin::Page& page) const;
+  void AddTo(metrics::Page& page) const;
 
  private:
   friend class PluginTimer;

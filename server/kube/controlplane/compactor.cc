@@ -16,7 +16,7 @@ namespace {
 using replica::kCompactRevKey;
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
-// Pintle's only keys outside /registry/ (server/keyring/join_token.h).
+// Pintle's only keys outside /registry/ (server/process/keyring/join_token.h).
 constexpr char kJoinTokenKeys[] = "/pintle/join-tokens/";
 
 // 0 if the key is missing. Reads no value, so that a damaged one does not stop compaction.

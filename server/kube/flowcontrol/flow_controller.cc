@@ -5,7 +5,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "object/text.h"
-#include "server/admin/page.h"
+#include "server/metrics/page.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -61,7 +61,7 @@ void FlowController::DropOutdatedSeries() {
   }
 }
 
-void FlowController::AddTo(admin::Page& page) {
+void FlowController::AddTo(metrics::Page& page) {
   const FlowMetrics& metrics = state_->metrics;
   for (const MetricFamily* family : {&metrics.dispatched, &metrics.rejected, &metrics.queued,
                                      &metrics.executing, &metrics.seats, &metrics.waits})

@@ -36,7 +36,7 @@ class FlowController {
   // Not even an administrator's request fits.
   bool is_out_of_memory() const { return !shares_.total().work.Fits(net::Room::kSmallAnswerBytes); }
 
-  void AddTo(admin::Page& page);
+  void AddTo(metrics::Page& page);
   void DropOutdatedSeries();  // of the FlowSchemas that are gone, or have another level
   // After all executors have stopped, and before any is destroyed.
   void DropWaiting();

@@ -22,7 +22,7 @@
 #include "server/kube/storage/stored_decoder.h"
 #include "server/kube/webhook/egress_selector.h"
 
-namespace pintle::server::admin {
+namespace pintle::server::metrics {
 class Page;
 }
 
@@ -107,7 +107,7 @@ struct KubeOptions {
   // request stays on its I/O thread.
   std::vector<net::Executor*> workers{};
   net::Executor* openapi_worker = nullptr;  // likewise, for building OpenAPI documents
-  std::function<void(admin::Page&)> add_process_metrics{};  // to /metrics; may be empty
+  std::function<void(metrics::Page&)> add_process_metrics{};  // to /metrics; may be empty
   std::shared_ptr<activity::Activity> activity = std::make_shared<activity::Activity>();
   Parsing parsing = Parsing::kLazy;  // of the object that a write changes; tests compare the two
   // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.

@@ -5,10 +5,10 @@
 
 #include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/admin/page.h"
 #include "server/kube/request/discovery.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
+#include "server/metrics/page.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -22,9 +22,9 @@ std::string_view RemovedRelease(const Resource& resource) {
   return resource.group == "autoscaling" ? "1.26" : "1.25";
 }
 
-void AddBuildInfo(admin::Page& page) {
+void AddBuildInfo(metrics::Page& page) {
   const Json version = VersionDocument();
-  admin::Labels labels;
+  metrics::Labels labels;
   for (const auto& [label, field] : {std::pair("build_date", "buildDate"),
                                      {"compiler", "compiler"},
                                      {"git_commit", "gitCommit"},
@@ -39,7 +39,7 @@ void AddBuildInfo(admin::Page& page) {
              std::move(labels));
 }
 
-void AddApiServices(admin::Page& page, const StoreView& view) {
+void AddApiServices(metrics::Page& page, const StoreView& view) {
   const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
   const Result<std::vector<Stored>> all = ReadRange(view, row, CollectionRange(row, ""));
   if (!all.ok()) return;
@@ -127,19 +127,19 @@ void ApiMetrics::DropOutdated(const Subjects& subjects) {
   unavailable_apis_.DropUnless([&](Values labels) { return subjects.has_api_service(labels[0]); });
 }
 
-void ApiMetrics::AddHealthChecksTo(admin::Page& page) const {
+void ApiMetrics::AddHealthChecksTo(metrics::Page& page) const {
   health_.AddTo(page);
   health_checks_.AddTo(page);
 }
 
-void ApiMetrics::ByKind::AddTo(admin::Page& page, const std::string& name,
+void ApiMetrics::ByKind::AddTo(metrics::Page& page, const std::string& name,
                                const std::string& help) {
   const RecentPeak::Time now = std::chrono::steady_clock::now();
   page.Gauge(name, help, static_cast<double>(mutating.Peak(now)), {{"request_kind", "mutating"}});
   page.Gauge(name, help, static_cast<double>(read_only.Peak(now)), {{"request_kind", "readOnly"}});
 }
 
-void ApiMetrics::AddTo(admin::Page& page, const Registry& registry, const StoreView& view) {
+void ApiMetrics::AddTo(metrics::Page& page, const Registry& registry, const StoreView& view) {
   for (const MetricFamily* family :
        {&requests_, &durations_, &sli_durations_, &response_sizes_, &terminations_,
         &certificate_lifetimes_, &deprecated_uses_, &unavailable_apis_, &other_requests_,

@@ -60,9 +60,9 @@ class ApiMetrics {
   // Removes the series of what no longer exists.
   void DropOutdated(const Subjects& subjects);
 
-  void AddHealthChecksTo(admin::Page& page) const;  // for /metrics/slis
+  void AddHealthChecksTo(metrics::Page& page) const;  // for /metrics/slis
   // With the objects that `view` holds of each resource.
-  void AddTo(admin::Page& page, const Registry& registry, const StoreView& view);
+  void AddTo(metrics::Page& page, const Registry& registry, const StoreView& view);
 
  private:
   friend class MeasuredExchange;
@@ -70,7 +70,7 @@ class ApiMetrics {
 
   struct ByKind {
     int64_t count() const { return mutating.count() + read_only.count(); }
-    void AddTo(admin::Page& page, const std::string& name, const std::string& help);
+    void AddTo(metrics::Page& page, const std::string& name, const std::string& help);
 
     RecentPeak mutating, read_only;
   };

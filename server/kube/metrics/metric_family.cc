@@ -4,7 +4,7 @@
 #include <map>
 
 #include "object/text.h"
-#include "server/admin/page.h"
+#include "server/metrics/page.h"
 
 namespace pintle::server::kube {
 
@@ -54,7 +54,7 @@ void MetricFamily::DropUnless(absl::FunctionRef<bool(Values)> exists) {
   }
 }
 
-void MetricFamily::AddTo(admin::Page& page) const {
+void MetricFamily::AddTo(metrics::Page& page) const {
   std::map<std::string, Series> sorted;
   {
     const base::MutexLock lock(mutex_);
@@ -63,7 +63,7 @@ void MetricFamily::AddTo(admin::Page& page) const {
   const auto& [name, help, type, names, buckets] = definition_;
   for (const auto& [joined, series] : sorted) {
     const std::vector<std::string_view> values = Split(joined, '\0');
-    admin::Labels labels;
+    metrics::Labels labels;
     for (size_t i = 0; i < names.size(); ++i)
       labels.emplace_back(names[i], joined.empty() ? "other" : values[i]);
     std::ranges::sort(labels);

@@ -14,7 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/mutex.h"
 
-namespace pintle::server::admin {
+namespace pintle::server::metrics {
 class Page;
 }
 
@@ -43,7 +43,7 @@ class MetricFamily {
   // Adds to a counter or gauge, or observes a histogram's value.
   void Record(const std::string& label_values, double value);
   void Set(const std::string& label_values, double value);  // of a gauge
-  void AddTo(admin::Page& page) const;
+  void AddTo(metrics::Page& page) const;
   // Removes the series for whose label values `exists` is false, except a gauge that still counts
   // something. `exists` runs without the lock.
   using Values = std::span<const std::string_view>;

@@ -19,7 +19,7 @@ from tests.lib.processes import main
 
 HELD = 20  # connections
 CONNECTION_BYTES = 128 << 10  # of TLS and HTTP state
-SIGN_IN_BYTES = 16 * MIB  # the bound of server/page/sign_ins.h, which has a table for links and one for sessions
+SIGN_IN_BYTES = 16 * MIB  # the bound of server/process/webui/sign_ins.h, which has a table for links and one for sessions
 # The member may stop reading a request that it has no memory for.
 SEND_TIMEOUT = 5
 

@@ -10,9 +10,9 @@
 #include <sstream>
 #include <string>
 
-#include "server/config/apiserver_flag_table.h"
-#include "server/config/config.h"
-#include "server/config/flags.h"
+#include "server/process/config/apiserver_flag_table.h"
+#include "server/process/config/config.h"
+#include "server/process/config/flags.h"
 
 namespace pintle::server {
 namespace {
@@ -65,9 +65,9 @@ std::string ApiServerFlagsAsMarkdown() {
 
 TEST(ApiServerFlags, TheManualHasTheTable) {
   std::ostringstream manual;
-  manual << std::ifstream(PINTLE_SOURCE_DIR "/server/config/README.md").rdbuf();
+  manual << std::ifstream(PINTLE_SOURCE_DIR "/server/process/config/README.md").rdbuf();
   EXPECT_TRUE(manual.str().find(ApiServerFlagsAsMarkdown()) != std::string::npos)
-      << "server/config/README.md must contain:\n"
+      << "server/process/config/README.md must contain:\n"
       << ApiServerFlagsAsMarkdown();
 }
 

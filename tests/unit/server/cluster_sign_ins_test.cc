@@ -1,5 +1,5 @@
 // Sign-in links and sessions across members. Both "members" share one real store.
-#include "server/page/cluster_sign_ins.h"
+#include "server/process/webui/cluster_sign_ins.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "tests/unit/server/etcd/fakes.h"
 
-namespace pintle::server::page {
+namespace pintle::server::webui {
 namespace {
 
 class ClusterSignInsTest : public ::testing::Test {
@@ -168,4 +168,4 @@ TEST(SignInRecordTest, KeepsItsStoredFormat) {
 }
 
 }  // namespace
-}  // namespace pintle::server::page
+}  // namespace pintle::server::webui

@@ -1,5 +1,5 @@
 // Flags, variables and the config file: what is taken, what is refused, and in which words.
-#include "server/config/config.h"
+#include "server/process/config/config.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,9 +9,9 @@
 #include <sstream>
 
 #include "base/advice.h"
-#include "server/config/config_keys.h"
-#include "server/config/default_host.h"
-#include "server/config/flags.h"
+#include "server/process/config/config_keys.h"
+#include "server/process/config/default_host.h"
+#include "server/process/config/flags.h"
 
 namespace pintle::server {
 namespace {

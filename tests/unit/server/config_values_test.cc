@@ -10,10 +10,10 @@
 
 #include "base/error_list.h"
 #include "object/text.h"
-#include "server/config/config.h"
-#include "server/config/config_keys.h"
-#include "server/config/flags.h"
-#include "server/config/keyring_config.h"
+#include "server/process/config/config.h"
+#include "server/process/config/config_keys.h"
+#include "server/process/config/flags.h"
+#include "server/process/config/keyring_config.h"
 
 namespace pintle::server {
 namespace {

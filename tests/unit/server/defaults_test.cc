@@ -4,11 +4,11 @@
 
 #include "net/server.h"
 #include "server/archive/writer/archiver.h"
-#include "server/config/config.h"
 #include "server/etcd/etcd_face.h"
+#include "server/process/config/config.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/memory_limits.h"
 #include "server/replica/core/member_options.h"
-#include "server/startup/api_options.h"
-#include "server/startup/memory_limits.h"
 
 namespace pintle::server {
 namespace {

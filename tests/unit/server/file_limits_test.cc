@@ -1,4 +1,4 @@
-#include "server/startup/file_limits.h"
+#include "server/process/startup/file_limits.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/startup/known_data.h"
+#include "server/process/startup/known_data.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/advice.h"
-#include "server/config/config_file.h"
+#include "server/process/config/config_file.h"
 
 namespace pintle::server {
 namespace {

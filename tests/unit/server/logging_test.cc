@@ -1,5 +1,5 @@
 // Log lines as tools read them, rotation, and what systemd hears.
-#include "server/logging/logging.h"
+#include "server/process/logging/logging.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,9 +15,9 @@
 #include <set>
 #include <sstream>
 
-#include "server/logging/journal_sink.h"
-#include "server/logging/log_rotation.h"
-#include "server/startup/notify.h"
+#include "server/process/logging/journal_sink.h"
+#include "server/process/logging/log_rotation.h"
+#include "server/process/startup/notify.h"
 
 namespace pintle::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/startup/memory_limits.h"
+#include "server/process/startup/memory_limits.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

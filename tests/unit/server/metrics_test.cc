@@ -1,5 +1,5 @@
 // The /metrics page from faked sources: what a number comes from, and how it is labelled.
-#include "server/admin/metrics.h"
+#include "server/metrics/metrics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 
 #include "tests/unit/server/etcd/fakes.h"
 
-namespace pintle::server::admin {
+namespace pintle::server::metrics {
 namespace {
 
 using ::testing::HasSubstr;
@@ -279,4 +279,4 @@ i NaN
 }
 
 }  // namespace
-}  // namespace pintle::server::admin
+}  // namespace pintle::server::metrics

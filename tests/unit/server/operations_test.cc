@@ -13,7 +13,7 @@
 #include "server/health/causes.h"
 #include "server/health/diagnosis.h"
 #include "server/health/join_rules.h"
-#include "server/keyring/member_addresses.h"
+#include "server/process/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
 namespace {

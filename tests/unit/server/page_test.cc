@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "server/kube/metrics/response_totals.h"
-#include "server/page/api_paths.h"
-#include "server/page/disk_usage.h"
-#include "server/page/history.h"
-#include "server/page/page_answers.h"
-#include "server/page/page_files.h"
-#include "server/page/sign_ins.h"
+#include "server/process/webui/api_paths.h"
+#include "server/process/webui/disk_usage.h"
+#include "server/process/webui/history.h"
+#include "server/process/webui/page_answers.h"
+#include "server/process/webui/page_files.h"
+#include "server/process/webui/sign_ins.h"
 
-namespace pintle::server::page {
+namespace pintle::server::webui {
 namespace {
 
 using testing::HasSubstr;
@@ -276,4 +276,4 @@ TEST(PageTest, OtherSitesAndStrangeNamesAreSentAway) {
 }
 
 }  // namespace
-}  // namespace pintle::server::page
+}  // namespace pintle::server::webui

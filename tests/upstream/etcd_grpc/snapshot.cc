@@ -11,9 +11,9 @@
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/backup/etcd_schema.h"
-#include "server/backup/etcd_snapshot.h"
-#include "server/backup/sha256.h"
+#include "server/convert/backup/etcd_schema.h"
+#include "server/convert/backup/etcd_snapshot.h"
+#include "server/convert/backup/sha256.h"
 #include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::tests {

@@ -13,9 +13,9 @@
 #include "server/cli/migrate/api/api_server.h"
 #include "server/cli/migrate/api/stored_objects.h"
 #include "server/kube/kube_face.h"
-#include "server/startup/api_options.h"
-#include "server/startup/encryption_file.h"
-#include "server/startup/tls_policies.h"
+#include "server/process/startup/api_options.h"
+#include "server/process/startup/encryption_file.h"
+#include "server/process/startup/tls_policies.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "base/status_macros.h"
 #include "server/cli/client/client.h"
 #include "server/cli/migrate/api/kubeadm_manifests.h"
-#include "server/config/apiserver_store.h"
-#include "server/config/flags.h"
-#include "server/startup/proc.h"
+#include "server/process/config/apiserver_store.h"
+#include "server/process/config/flags.h"
+#include "server/process/startup/proc.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "net/client/http_client.h"
 #include "server/cli/host/member_process.h"
-#include "server/config/apiserver_flags.h"
+#include "server/process/config/apiserver_flags.h"
 
 namespace pintle::server::cli {
 

@@ -11,8 +11,8 @@
 #include "object/model/document/path.h"
 #include "object/times.h"
 #include "server/cli/host/static_pod.h"
+#include "server/convert/takeover/layout.h"
 #include "server/kube/request/config_object.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/hash64.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/takeover/etcd_entry.h"
+#include "server/convert/takeover/etcd_entry.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -19,7 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/cli/client/connector.h"
-#include "server/takeover/etcd_tail.h"
+#include "server/convert/takeover/etcd_tail.h"
 
 namespace pintle::server::cli {
 

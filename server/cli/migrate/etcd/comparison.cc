@@ -12,9 +12,9 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/own_endpoint.h"
+#include "server/convert/takeover/control_socket.h"
+#include "server/convert/takeover/live_files.h"
 #include "server/storage/layout.h"
-#include "server/takeover/control_socket.h"
-#include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -11,8 +11,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/cli/migrate/etcd/standby_link.h"
-#include "server/takeover/etcd_tail.h"
-#include "server/takeover/v2_keys.h"
+#include "server/convert/takeover/etcd_tail.h"
+#include "server/convert/takeover/v2_keys.h"
 
 namespace pintle::server::cli {
 

@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/client/client.h"
+#include "server/convert/takeover/auth_listing.h"
 #include "server/health/finding.h"
-#include "server/takeover/auth_listing.h"
 
 namespace pintle::server::cli {
 

@@ -9,8 +9,8 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/takeover/etcd_entry.h"
-#include "server/takeover/etcd_tail.h"
+#include "server/convert/takeover/etcd_entry.h"
+#include "server/convert/takeover/etcd_tail.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/client/connector.h"
-#include "server/takeover/layout.h"
+#include "server/convert/takeover/layout.h"
 
 namespace pintle::server::cli {
 

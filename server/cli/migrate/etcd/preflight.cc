@@ -13,12 +13,12 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/setting_differences.h"
+#include "server/convert/takeover/live_files.h"
+#include "server/convert/takeover/rehearsal.h"
 #include "server/etcd/auth/auth_jwt.h"
-#include "server/logging/logging.h"
-#include "server/startup/etcd_files.h"
+#include "server/process/logging/logging.h"
+#include "server/process/startup/etcd_files.h"
 #include "server/storage/file_system.h"
-#include "server/takeover/live_files.h"
-#include "server/takeover/rehearsal.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/text_file.h"
 #include "object/text.h"
 #include "object/yaml.h"
-#include "server/config/config_keys.h"
-#include "server/config/flags.h"
+#include "server/process/config/config_keys.h"
+#include "server/process/config/flags.h"
 
 namespace pintle::server::cli {
 namespace {

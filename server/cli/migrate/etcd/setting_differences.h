@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "server/convert/takeover/etcd_rules.h"
 #include "server/health/finding.h"
-#include "server/takeover/etcd_rules.h"
 
 namespace pintle::server::cli {
 

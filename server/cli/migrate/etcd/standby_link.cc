@@ -15,11 +15,11 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
+#include "server/convert/takeover/control_socket.h"
+#include "server/convert/takeover/live_files.h"
+#include "server/convert/takeover/standby_proofs.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
-#include "server/takeover/control_socket.h"
-#include "server/takeover/live_files.h"
-#include "server/takeover/standby_proofs.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "server/takeover/control_socket.h"
+#include "server/convert/takeover/control_socket.h"
 
 namespace pintle::server::cli {
 

@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "server/cli/client/client.h"
-#include "server/takeover/etcd_entry.h"
-#include "server/takeover/etcd_tail.h"
-#include "server/takeover/layout.h"
+#include "server/convert/takeover/etcd_entry.h"
+#include "server/convert/takeover/etcd_tail.h"
+#include "server/convert/takeover/layout.h"
 
 namespace pintle::server::cli {
 

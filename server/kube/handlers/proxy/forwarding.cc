@@ -23,7 +23,7 @@ bool IsForwarded(std::string_view name) {
                               [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
-// Named by server/page.
+// Named by server/process/webui.
 bool IsSignInCookie(std::string_view cookie) {
   return cookie.starts_with("pintle-") || cookie.starts_with("__Host-pintle-");
 }

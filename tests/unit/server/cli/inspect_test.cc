@@ -12,9 +12,9 @@
 
 #include "absl/strings/str_format.h"
 #include "kv/store.h"
-#include "server/backup/bolt_writer.h"
-#include "server/backup/etcd_schema.h"
-#include "server/backup/sha256.h"
+#include "server/convert/backup/bolt_writer.h"
+#include "server/convert/backup/etcd_schema.h"
+#include "server/convert/backup/sha256.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "proto/etcd/rpc.pb.h"
-#include "server/backup/sha256.h"
+#include "server/convert/backup/sha256.h"
 #include "tests/unit/server/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {

@@ -1,7 +1,7 @@
 #include "server/kube/controlplane/compactor.h"
 
-#include "server/keyring/join_token.h"
 #include "server/kube/storage/stored_form.h"
+#include "server/process/keyring/join_token.h"
 #include "tests/unit/server/kube/harness.h"
 #include "tests/unit/watch/damaged_records.h"
 

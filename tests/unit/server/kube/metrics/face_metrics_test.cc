@@ -3,9 +3,9 @@
 #include <thread>
 
 #include "object/text.h"
-#include "server/admin/page.h"
 #include "server/kube/metrics/metric_family.h"
 #include "server/kube/metrics/recent_peak.h"
+#include "server/metrics/page.h"
 #include "tests/unit/server/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -116,7 +116,7 @@ TEST(MetricFamily, HasABoundedNumberOfSeries) {
   MetricFamily family({"calls", "Calls.", MetricFamily::Type::kCounter, {"name"}});
   for (size_t i = 0; i < MetricFamily::kMaxSeries + 7; ++i)
     family.Record(LabelValues({StrCat(i)}), 1);
-  admin::Page page;
+  metrics::Page page;
   family.AddTo(page);
   EXPECT_TRUE(Contains(page.Text(), "calls{name=\"other\"} 7\n"));
 }
@@ -125,7 +125,7 @@ TEST(MetricFamily, KeepsAGaugeUntilItIsBackAtZero) {
   MetricFamily family({"open", "Open.", MetricFamily::Type::kGauge, {"name"}});
   const auto drop_and_list = [&family] {
     family.DropUnless([](MetricFamily::Values) { return false; });
-    admin::Page page;
+    metrics::Page page;
     family.AddTo(page);
     return page.Text();
   };

@@ -1,0 +1,4 @@
+add_subdirectory(backup)
+add_subdirectory(conversion)
+add_subdirectory(offline)
+add_subdirectory(takeover)
