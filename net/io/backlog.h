@@ -6,7 +6,7 @@
 // rejected where waiting would keep what was received. A connection that has more than that, or
 // any response, and takes next to nothing for kPatience is closed, so that the sum falls again.
 //
-// Thread: the connection's. Reason: docs/decisions/0013-backlog.md.
+// Thread: the connection's. Reason: docs/decisions/0013-memory-limits.md.
 #pragma once
 
 #include <atomic>

@@ -2,7 +2,7 @@
 //
 // A share has no fixed size: it is a multiple of what its parent has left. A lone client can use
 // much, several greedy ones get less each, and something is always left for a client that uses
-// little. Threads: any. Reason: docs/decisions/0013-backlog.md.
+// little. Threads: any. Reason: docs/decisions/0013-memory-limits.md.
 #pragma once
 
 #include <atomic>

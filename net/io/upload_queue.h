@@ -4,7 +4,7 @@
 // request can complete, whatever the others do. One that is larger than the limit runs alone.
 // A connection holds at most one waiting ticket, which bounds the queue, and polls it.
 //
-// Threads: any; a Ticket belongs to one. Reason: docs/decisions/0013-backlog.md.
+// Threads: any; a Ticket belongs to one. Reason: docs/decisions/0013-memory-limits.md.
 #pragma once
 
 #include <atomic>

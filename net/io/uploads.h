@@ -10,7 +10,7 @@
 // received less than kMinProgressBytes in kPatienceTicks. A client may send its streams in any
 // order, so one of them alone proves nothing.
 //
-// Thread: the connection's. Reason: docs/decisions/0013-backlog.md.
+// Thread: the connection's. Reason: docs/decisions/0013-memory-limits.md.
 #pragma once
 
 #include <cstddef>

@@ -138,8 +138,8 @@ Finding Moved(const Survey& survey, const MemberReport& report) {
 // One process can respond at several URLs, but advertises the same one at each.
 void DiagnoseCopies(const Survey& survey, const MemberReport& report, Findings& found) {
   if (report.details() == nullptr) return;
-  const replica::Standing& listed = report.details()->standing;
-  for (const replica::Standing& other : survey.unlisted) {
+  const replica::TimelineStatus& listed = report.details()->timeline_status;
+  for (const replica::TimelineStatus& other : survey.unlisted) {
     if (other.member.id != listed.member.id || other.timeline.id != listed.timeline.id ||
         other.member.peer_urls == listed.member.peer_urls)
       continue;
@@ -309,13 +309,13 @@ void DiagnoseBackups(const Survey& survey, Findings& found) {
 
 // A member stops only for a side that has a quorum, and that it finds at a listed URL.
 void DiagnoseHistories(const Survey& survey, const MemberReport& report, Findings& found) {
-  if (report.details() == nullptr || report.details()->standing.in_step) return;
+  if (report.details() == nullptr || report.details()->timeline_status.in_step) return;
   // Stopping it would lose the writes that its disk has yet to take. That has its own finding.
   if (const auto* log = report.progress(); log && log->synced_index < log->committed.index) return;
-  const replica::Standing& own = report.details()->standing;
+  const replica::TimelineStatus& own = report.details()->timeline_status;
   const auto rival = std::ranges::find_if(survey.members, [&](const MemberReport& each) {
     if (each.details() == nullptr) return false;
-    const replica::Standing& other = each.details()->standing;
+    const replica::TimelineStatus& other = each.details()->timeline_status;
     return (other.in_step || !survey.HasQuorum()) && other.is_complete &&
            other.timeline.id == own.timeline.id && HaveForked(other, own);
   });
@@ -335,20 +335,20 @@ void DiagnoseHistories(const Survey& survey, const MemberReport& report, Finding
   if (!survey.HasQuorum()) found.back().remedy = Finding::Remedy::kRecovery;
 }
 
-// As after its disk was rolled back to before the meeting.
-bool ServesAgain(const Survey& survey, uint64_t member, const replica::Standing& beside) {
+// As after its disk was rolled back to before the fork.
+bool ServesAgain(const Survey& survey, uint64_t member, const replica::TimelineStatus& beside) {
   const MemberReport* report = survey.Find(member);
   const Details* details = report == nullptr ? nullptr : report->details();
-  return details != nullptr && details->standing.in_step &&
-         details->standing.timeline.id == beside.timeline.id &&
-         !HaveForked(details->standing, beside);
+  return details != nullptr && details->timeline_status.in_step &&
+         details->timeline_status.timeline.id == beside.timeline.id &&
+         !HaveForked(details->timeline_status, beside);
 }
 
 void DiagnoseTimelines(const Survey& survey, Findings& found) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   if (timelines.size() > 1) {
-    const auto describe = [&](std::string* out, const replica::Standing& each) {
-      const replica::Standing& other = timelines[&each == &timelines.front() ? 1 : 0];
+    const auto describe = [&](std::string* out, const replica::TimelineStatus& each) {
+      const replica::TimelineStatus& other = timelines[&each == &timelines.front() ? 1 : 0];
       absl::StrAppend(out, each.member.name, " is on ", Describe(each.timeline), ", with ",
                       WritesOnlyIn(each, other).Text(), " that only it has");
     };
@@ -361,17 +361,17 @@ void DiagnoseTimelines(const Survey& survey, Findings& found) {
   std::set<std::string> seen;  // every member of the timeline has the same advice
   for (const MemberReport& report : survey.members) {
     const Details* details = report.details();
-    if (details != nullptr && details->meeting &&
-        !ServesAgain(survey, details->stopped_member, details->standing) &&
-        seen.insert(details->meeting->advice).second)
-      found.push_back(*details->meeting);
+    if (details != nullptr && details->fork &&
+        !ServesAgain(survey, details->stopped_member, details->timeline_status) &&
+        seen.insert(details->fork->advice).second)
+      found.push_back(*details->fork);
   }
 }
 
 // Its replacement is one of the two ways out, which the timeline's finding explains.
 bool HasYielded(const Survey& survey, const MemberReport& report) {
   return !report.responds && std::ranges::any_of(survey.members, [&](const MemberReport& each) {
-    return each.details() != nullptr && each.details()->meeting &&
+    return each.details() != nullptr && each.details()->fork &&
            each.details()->stopped_member == report.member.id;
   });
 }

@@ -32,10 +32,10 @@ absl::Status NoResponse(const PeerResponses& responses, uint64_t cluster_id) {
 
 // A member is known by its ID and its data. Only one that does not tell them is known by its URL.
 bool IsResponseOf(const MemberReport& report, const PeerResponse& response, bool at_listed_url) {
-  const replica::Standing* standing = response.standing();
-  if (standing == nullptr) return at_listed_url;
-  if (standing->member.id != report.member.id) return false;
-  if (standing->member.data_dir == report.member.data_dir) return true;
+  const replica::TimelineStatus* timeline_status = response.timeline_status();
+  if (timeline_status == nullptr) return at_listed_url;
+  if (timeline_status->member.id != report.member.id) return false;
+  if (timeline_status->member.data_dir == report.member.data_dir) return true;
   // A restore keeps the ID, but makes a new data directory.
   return at_listed_url && (!report.has_started() || response.listing.ok());
 }
@@ -78,9 +78,9 @@ MemberReport ReportOn(const replica::ClusterMember& member, uint64_t cluster_id,
 // A recovered member is not in the list of the others, nor they in its own.
 void AddUnlisted(const PeerResponses& responses, Survey& survey) {
   for (const auto& [url, response] : responses) {
-    if (response.cluster_id() == survey.cluster_id && response.standing() != nullptr &&
+    if (response.cluster_id() == survey.cluster_id && response.timeline_status() != nullptr &&
         std::ranges::count(survey.members, url, &MemberReport::url) == 0)
-      survey.unlisted.push_back(*response.standing());
+      survey.unlisted.push_back(*response.timeline_status());
   }
 }
 

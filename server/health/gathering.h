@@ -21,13 +21,13 @@ struct PeerResponse {
   std::string facts_error{};  // why there are none
 
   // Null: it does not say who it is.
-  const replica::Standing* standing() const {
-    return facts && facts->details ? &facts->details->standing : nullptr;
+  const replica::TimelineStatus* timeline_status() const {
+    return facts && facts->details ? &facts->details->timeline_status : nullptr;
   }
   // 0: no member listens there.
   uint64_t cluster_id() const {
     if (listing.ok()) return listing->cluster_id;
-    return standing() == nullptr ? 0 : standing()->cluster_id;
+    return timeline_status() == nullptr ? 0 : timeline_status()->cluster_id;
   }
   std::string WhyNotOf(uint64_t cluster) const {
     if (cluster != 0 && cluster_id() != 0 && cluster_id() != cluster)

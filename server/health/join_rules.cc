@@ -14,9 +14,9 @@ namespace {
 
 // This machine's member has yielded, or has served apart from the surveyed cluster.
 bool HasPartedFrom(const OwnData& data, const Survey& survey) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
-  return data.has_yielded() || (data.meeting && timelines.size() == 1 &&
-                                data.meeting->own.IsApartFrom(timelines.front()));
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
+  return data.has_yielded() ||
+         (data.fork && timelines.size() == 1 && data.fork->own.IsApartFrom(timelines.front()));
 }
 
 // Such a member may still be listed, but cannot return.
@@ -102,7 +102,8 @@ absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
     ++voters;
     // The leader counts those that it reaches. A full disk also makes a member report no leader.
     const bool is_cut_off = report.facts && !report.facts->has_leader && !report.facts->disk_full &&
-                            report.details() != nullptr && report.details()->standing.is_settled;
+                            report.details() != nullptr &&
+                            report.details()->timeline_status.is_settled;
     responding += report.responds && !is_cut_off ? 1 : 0;
   }
   if (voters == 1 || 2 * responding > voters + 1) return absl::OkStatus();

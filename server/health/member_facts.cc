@@ -134,12 +134,12 @@ archive::Report ParseArchive(const json& object) {
 }
 
 json DetailsJson(const Details& details) {
-  json object = {{"standing", absl::Base64Escape(EncodeStanding(details.standing))},
+  json object = {{"standing", absl::Base64Escape(EncodeTimelineStatus(details.timeline_status))},
                  {"links", LinksJson(details)}};
   kDetailsFields(details, FieldWriter{object});
-  if (details.meeting)
-    object["meeting"] = {{"text", details.meeting->text},
-                         {"advice", details.meeting->advice},
+  if (details.fork)
+    object["meeting"] = {{"text", details.fork->text},
+                         {"advice", details.fork->advice},
                          {"stopped", details.stopped_member}};
   if (details.progress) object["log"] = ProgressJson(*details.progress);
   if (details.archive) object["archive"] = ArchiveJson(*details.archive);
@@ -162,12 +162,11 @@ replica::WriteProgress ParseProgress(const json& object) {
 Details ParseDetails(const json& object) {
   Details details;
   if (std::string bytes; absl::Base64Unescape(object.value("standing", ""), &bytes))
-    DecodeStanding(bytes, details.standing);
+    DecodeTimelineStatus(bytes, details.timeline_status);
   if (object.contains("meeting")) {
-    const json& meeting = object.at("meeting");
-    details.meeting =
-        Warning(kinds::kTimelinesMet, meeting.value("text", ""), meeting.value("advice", ""));
-    FieldReader{meeting}("stopped", details.stopped_member);
+    const json& fork = object.at("meeting");
+    details.fork = Warning(kinds::kTimelinesMet, fork.value("text", ""), fork.value("advice", ""));
+    FieldReader{fork}("stopped", details.stopped_member);
   }
   if (object.contains("log")) details.progress = ParseProgress(object.at("log"));
   for (const json& link : object.value("links", json::array())) {

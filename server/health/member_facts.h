@@ -15,7 +15,7 @@
 #include "server/health/finding.h"
 #include "server/replica/membership/restore_origin.h"
 #include "server/replica/space_report.h"
-#include "server/replica/timelines/standing.h"
+#include "server/replica/timelines/timeline_status.h"
 #include "server/replica/write_progress.h"
 
 namespace pintle::server::health {
@@ -39,9 +39,9 @@ struct Damage {
 };
 
 struct Details {
-  replica::Standing standing{};
-  std::optional<Finding> meeting{};               // with another timeline
-  uint64_t stopped_member = 0;                    // by that meeting
+  replica::TimelineStatus timeline_status{};
+  std::optional<Finding> fork{};                  // with another timeline
+  uint64_t stopped_member = 0;                    // by that fork
   std::map<std::string, std::string> settings{};  // that should be the same on all members
   std::vector<std::string> ignored_keys{};        // of the configuration file
   bool forces_new_cluster = false;

@@ -23,16 +23,16 @@ const replica::Epoch* RestoreEpochOf(const Successor& successor) {
 OwnData ReadOwnData(storage::FileSystem& files, const std::string& data_dir) {
   const auto identity = storage::IdentityIn(files, data_dir);
   return {identity.ok() ? std::optional(*identity) : std::nullopt,
-          replica::ReadMeeting(files, data_dir).value_or(std::nullopt),
+          replica::ReadFork(files, data_dir).value_or(std::nullopt),
           storage::UnmatchedDataIn(files, data_dir)};
 }
 
-replica::Meeting WithRunningMembers(replica::Meeting meeting, const Survey& survey) {
+replica::Fork WithRunningMembers(replica::Fork fork, const Survey& survey) {
   for (const MemberReport& report : survey.members) {
-    if (report.details() != nullptr) meeting.NoteRunning(report.details()->standing);
+    if (report.details() != nullptr) fork.NoteRunning(report.details()->timeline_status);
   }
-  for (const replica::Standing& each : survey.unlisted) meeting.NoteRunning(each);
-  return meeting;
+  for (const replica::TimelineStatus& each : survey.unlisted) fork.NoteRunning(each);
+  return fork;
 }
 
 bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Finding>& found) {
@@ -46,15 +46,15 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
         "hold writes that the cluster lacks: first run `pintle salvage FILE --data-dir " +
             base::ShellWord(path) + "`."));
   }
-  if (data.meeting && data.has_yielded()) {
-    const replica::Meeting meeting = WithRunningMembers(*data.meeting, survey);
+  if (data.fork && data.has_yielded()) {
+    const replica::Fork fork = WithRunningMembers(*data.fork, survey);
     // The other findings would advise a start or a recovery, or say the same again.
     std::erase_if(found, [](const Finding& each) {
       return each.kind.topic == "timeline" || each.kind.topic == "quorum";
     });
-    found.insert(found.begin(), Problem(kinds::kTimelinesMet, meeting.Text(), meeting.Advice()));
-    if (data.meeting->is_refounding()) found.front().remedy = Finding::Remedy::kRecovery;
-    if (survey.members.empty() && !data.meeting->CanResume()) {
+    found.insert(found.begin(), Problem(kinds::kTimelinesMet, fork.Text(), fork.Advice()));
+    if (data.fork->is_refounding()) found.front().remedy = Finding::Remedy::kRecovery;
+    if (survey.members.empty() && !data.fork->CanResume()) {
       found.front().advice +=
           " If all members that kept serving are lost, make that backup with `pintle salvage "
           "FILE`.";
@@ -73,16 +73,16 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
 }
 
 Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   Successor cluster{.name = "the cluster"};
   if (!data.identity || timelines.empty()) return cluster;
   cluster.epochs = timelines.front().epochs.chain;
   // Comparing entries also finds a fork within an epoch, as after a memory image was resumed twice.
-  cluster.is_running = !(data.has_yielded() && data.meeting->is_fork());
+  cluster.is_running = !(data.has_yielded() && data.fork->reuses_revisions());
   cluster.is_latest =
       cluster.is_running && std::ranges::any_of(survey.members, [&](const MemberReport& each) {
-        return each.details() != nullptr && each.details()->standing.restored_latest &&
-               each.details()->standing.timeline.id == timelines.front().timeline.id;
+        return each.details() != nullptr && each.details()->timeline_status.restored_latest &&
+               each.details()->timeline_status.timeline.id == timelines.front().timeline.id;
       });
   if (cluster.is_running)
     cluster.timelines =
@@ -106,7 +106,7 @@ OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& 
   return {.revision = view->revision(),
           .epochs = data.ReplayedEpochs(),
           .timelines = {replayed.timelines().stored_lineage(), stored ? stored->id : 0,
-                        replayed.timelines().standing().history},
+                        replayed.timelines().timeline_status().history},
           .is_final = true,
           .is_unused = is_empty || (stored && stored->is_pending())};
 }

@@ -10,18 +10,16 @@
 #include "server/convert/offline/stopped_member.h"
 #include "server/health/previous_release/timeline_record.h"
 #include "server/health/survey.h"
-#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/fork.h"
 
 namespace pintle::server::health {
 
 struct OwnData {
   std::optional<storage::DataDirIdentity> identity;
-  std::optional<replica::Meeting> meeting;
+  std::optional<replica::Fork> fork;
   std::vector<std::string> unmatched{};  // directories that the member has set aside by itself
 
-  bool has_yielded() const {
-    return meeting && meeting->outcome == replica::Meeting::Outcome::kYielded;
-  }
+  bool has_yielded() const { return fork && fork->outcome == replica::Fork::Outcome::kYielded; }
   // `report` may be null.
   bool BelongsTo(const Survey& survey, const MemberReport* report) const {
     return identity && report != nullptr && survey.FindByData(*identity) == report;
@@ -29,7 +27,7 @@ struct OwnData {
 };
 OwnData ReadOwnData(storage::FileSystem& files, const std::string& data_dir);
 // It then knows which members have left the stopped side since.
-replica::Meeting WithRunningMembers(replica::Meeting meeting, const Survey& survey);
+replica::Fork WithRunningMembers(replica::Fork fork, const Survey& survey);
 // True, with a finding: the data cannot serve in the surveyed cluster.
 bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Finding>& found);
 

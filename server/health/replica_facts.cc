@@ -11,10 +11,10 @@ namespace pintle::server::health {
 constexpr int kMaxNamedBudgets = 32;
 
 MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
-  details.standing = member.timelines().standing();
-  if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
-    details.meeting = Warning(kinds::kTimelinesMet, meeting->Text(), meeting->Advice());
-    if (!meeting->is_apart()) details.stopped_member = meeting->other.member.id;
+  details.timeline_status = member.timelines().timeline_status();
+  if (const std::optional<replica::Fork> fork = member.timelines().open_fork()) {
+    details.fork = Warning(kinds::kTimelinesMet, fork->Text(), fork->Advice());
+    if (!fork->is_apart()) details.stopped_member = fork->other.member.id;
   }
   details.downgrade_target = member.downgrade_target();
   details.restored = member.restore_origin();

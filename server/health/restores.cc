@@ -13,7 +13,8 @@ namespace {
 
 // A restored member list has no names yet.
 std::string RestoredName(const MemberReport& report) {
-  return report.details() == nullptr ? report.label() : report.details()->standing.member.name;
+  return report.details() == nullptr ? report.label()
+                                     : report.details()->timeline_status.member.name;
 }
 
 replica::RestoreOrigin OriginOf(const MemberReport& report) {

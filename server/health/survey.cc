@@ -122,19 +122,20 @@ const MemberReport* Survey::FindByData(const storage::DataDirIdentity& identity)
   return found->member.data_dir == identity.id ? found : nullptr;
 }
 
-std::vector<replica::Standing> Survey::Timelines() const {
-  std::vector<replica::Standing> timelines;
-  const auto add = [&timelines](const replica::Standing& standing) {
-    if (!standing.is_complete) return;
-    const auto known = std::ranges::find_if(
-        timelines, [&](const auto& each) { return each.timeline.id == standing.timeline.id; });
-    if (known == timelines.end()) return timelines.push_back(standing);
-    if (std::tie(standing.revision, standing.epochs.chain.end.index) >
+std::vector<replica::TimelineStatus> Survey::Timelines() const {
+  std::vector<replica::TimelineStatus> timelines;
+  const auto add = [&timelines](const replica::TimelineStatus& timeline_status) {
+    if (!timeline_status.is_complete) return;
+    const auto known = std::ranges::find_if(timelines, [&](const auto& each) {
+      return each.timeline.id == timeline_status.timeline.id;
+    });
+    if (known == timelines.end()) return timelines.push_back(timeline_status);
+    if (std::tie(timeline_status.revision, timeline_status.epochs.chain.end.index) >
         std::tie(known->revision, known->epochs.chain.end.index))
-      *known = standing;
+      *known = timeline_status;
   };
   for (const MemberReport& report : members) {
-    if (const Details* details = report.details()) add(details->standing);
+    if (const Details* details = report.details()) add(details->timeline_status);
   }
   std::ranges::for_each(unlisted, add);
   return timelines;

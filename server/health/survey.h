@@ -36,7 +36,7 @@ struct MemberReport {
   bool is_repairing() const { return details() != nullptr && details()->is_repairing; }
   // It was restored from a backup, and has not yet met a majority that was too.
   bool awaits_restore() const {
-    return details() != nullptr && details()->standing.timeline.is_pending();
+    return details() != nullptr && details()->timeline_status.timeline.is_pending();
   }
   // It responds, but at none of its listed peer URLs.
   bool has_moved() const;
@@ -55,7 +55,7 @@ struct Survey {
   std::vector<MemberReport> members{};
   std::string observer{};  // the member that has gathered it; empty: a command
   // Members of the same cluster that respond, but are not in the list.
-  std::vector<replica::Standing> unlisted{};
+  std::vector<replica::TimelineStatus> unlisted{};
   std::optional<Trial> write{};  // only `pintle status` tries one
 
   // There is a leader, so a recovery is out of the question.
@@ -70,7 +70,7 @@ struct Survey {
   const MemberReport* BestSurvivor(const MemberReport* preferred = nullptr) const;
   uint64_t LagOf(const MemberReport& report) const;
   // For each timeline, the member that is furthest. Normally there is one.
-  std::vector<replica::Standing> Timelines() const;
+  std::vector<replica::TimelineStatus> Timelines() const;
   // nullopt: no member has sent one.
   std::optional<absl::Duration> LastBackupAge() const;
   // Of the member that knows the newest restorable state. Null: none has an archive.

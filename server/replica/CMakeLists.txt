@@ -94,11 +94,11 @@ pintle_sources(pintle_member
     store/store_repair.cc
     time/cluster_clock.cc
     time/journal.cc
+    timelines/fork.cc
     timelines/history_guard.cc
-    timelines/meeting.cc
     timelines/refounding.cc
-    timelines/standing.cc
-    timelines/standing_file.cc
+    timelines/timeline_status.cc
+    timelines/timeline_status_file.cc
     timelines/timeline_keeper.cc
     workers/apply_worker.cc
     workers/driver.cc

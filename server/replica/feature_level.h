@@ -1,4 +1,4 @@
-// Feature levels: how members of two releases share a cluster (docs/decisions/0012-downgrade.md).
+// Feature levels: how members of two releases share a cluster (docs/decisions/0012-feature-level.md).
 //
 // The cluster has one level, which is replicated and never falls. It says which log entries and
 // stored formats are in use, so a binary that supports only a lower one cannot be a member. A new

@@ -127,12 +127,12 @@ bool AdvisedOperator::KeepOneTimeline(const health::Survey& survey) {
   const auto kept = std::ranges::max(survey.Timelines(), {}, [](const auto& each) {
     return std::pair(each.in_step, each.voters.size());
   });
-  std::vector<server::replica::Standing> standings = survey.unlisted;
+  std::vector<server::replica::TimelineStatus> timeline_statuses = survey.unlisted;
   for (const health::MemberReport& report : survey.members) {
-    if (report.details() != nullptr) standings.push_back(report.details()->standing);
+    if (report.details() != nullptr) timeline_statuses.push_back(report.details()->timeline_status);
   }
   std::string names;
-  for (const auto& each : standings) {
+  for (const auto& each : timeline_statuses) {
     if (!kept.in_step || each.timeline.id == kept.timeline.id) continue;
     names += each.member.name;
     // "All members" includes those that cannot be reached from here.

@@ -314,7 +314,8 @@ std::optional<HelloRefused> VirtualNetwork::ReviewProcess(const Transport& from,
 
 bool VirtualNetwork::Greet(Transport& from, Transport& to) {
   const Hello hello{.from = IdOf(from.place), .to = IdOf(to.place), .self = from.self};
-  std::optional<HelloRefused> refused = to.handler->OnStanding(from.handler->OwnStanding());
+  std::optional<HelloRefused> refused =
+      to.handler->OnTimelineStatus(from.handler->OwnTimelineStatus());
   if (!refused) refused = ObjectionTo(hello, to.book.set());
   if (!refused) refused = ReviewProcess(from, to);
   const auto fail = [&](std::string error) {
@@ -353,8 +354,8 @@ server::replica::MemberListResponse VirtualNetwork::AskMembers(Place place,
 }
 
 void VirtualNetwork::Probe(Transport& dialer, Transport& acceptor) {
-  const auto refused = acceptor.handler->OnStanding(dialer.handler->OwnStanding());
-  if (refused && refused->has_standing()) Refuse(dialer, acceptor.place, *refused);
+  const auto refused = acceptor.handler->OnTimelineStatus(dialer.handler->OwnTimelineStatus());
+  if (refused && refused->has_timeline_status()) Refuse(dialer, acceptor.place, *refused);
   if (refused && refused->dials_back) Probe(acceptor, dialer);
 }
 

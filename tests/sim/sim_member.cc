@@ -265,9 +265,9 @@ absl::Status SimMember::Restore(const std::string& backup, const std::vector<Pla
 }
 
 absl::Status SimMember::Resume() {
-  PINTLE_ASSIGN_OR_RETURN(const auto meeting, server::replica::ReadMeeting(disk_, kDataDir));
-  if (!meeting) return absl::NotFoundError("the member has not yielded");
-  return WriteMeeting(disk_, kDataDir, Resumed(*meeting));
+  PINTLE_ASSIGN_OR_RETURN(const auto fork, server::replica::ReadFork(disk_, kDataDir));
+  if (!fork) return absl::NotFoundError("the member has not yielded");
+  return WriteFork(disk_, kDataDir, Resumed(*fork));
 }
 
 void SimMember::DropIndexFiles() {

@@ -56,7 +56,8 @@ std::vector<std::string> Site::ConfiguredUrls() const {
 
 bool Site::HasLostData(Place place) {
   const SimMember& emptied = machine(place);
-  const bool waits = emptied.up() && emptied.member().timelines().standing().timeline.id == 0;
+  const bool waits =
+      emptied.up() && emptied.member().timelines().timeline_status().timeline.id == 0;
   return WasEmptied(place) && (HasExited(place) || waits);
 }
 

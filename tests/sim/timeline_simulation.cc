@@ -102,8 +102,8 @@ class TimelineSimulation final : public ScriptedCluster {
 
   absl::Status CheckApart(const Places& one, const Places& other) {
     const auto says_so = [this](Place place) {
-      const auto meeting = machines_[place]->member().timelines().open_meeting();
-      return meeting && meeting->is_apart();
+      const auto fork = machines_[place]->member().timelines().open_fork();
+      return fork && fork->is_apart();
     };
     PINTLE_RETURN_IF_ERROR(Await("both clusters to report the other", [&] {
       return Running() != AllPlaces() ||
@@ -291,7 +291,7 @@ class TimelineSimulation final : public ScriptedCluster {
   }
 
   uint64_t TimelineOf(Place place) const {
-    return machines_[place]->member().timelines().standing().timeline.id;
+    return machines_[place]->member().timelines().timeline_status().timeline.id;
   }
 
   uint64_t TermOf(Place place) const { return machines_[place]->member().view()->term(); }

@@ -9,12 +9,12 @@ namespace {
 
 // Between two batches, so that the store and the timeline belong together.
 std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldStore store) {
-  replica::Standing standing = member.timelines().standing();
+  replica::TimelineStatus timeline_status = member.timelines().timeline_status();
   // A recovery applies entries that its old timeline may never have committed.
-  if (!standing.is_complete) return std::nullopt;
-  standing.timeline.dropped.clear();
+  if (!timeline_status.is_complete) return std::nullopt;
+  timeline_status.timeline.dropped.clear();
   Capture capture{.store = std::move(store),
-                  .origin = {standing.cluster_id, std::move(standing.timeline)},
+                  .origin = {timeline_status.cluster_id, std::move(timeline_status.timeline)},
                   .status = member.status()};
   capture.origin.level = {member.feature_level(), member.downgrade_target()};
   capture.origin.epochs = member.epochs();

@@ -153,7 +153,8 @@ void PlanForNewerMembers(const Installation& installation, const Connector& conn
   const MemberReport* own = survey.FindByUrls(installation.config.initial_advertise_peer_urls);
   for (const MemberReport& report : survey.members) {
     if (&report == own || report.details() == nullptr) continue;
-    const int64_t writes = WritesAfterLatest(successor, report.details()->standing.epochs.chain);
+    const int64_t writes =
+        WritesAfterLatest(successor, report.details()->timeline_status.epochs.chain);
     if (writes > 0) plan.losses.push_back(LossOfLatest(report.label(), writes));
   }
 }

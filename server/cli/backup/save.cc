@@ -102,9 +102,9 @@ absl::StatusOr<archive::Keys> KeysForBackup(Client& client, const BackupPlace& p
   if (!saved) return archive::Keys();
   // The operator might not keep another cluster's key. Its cluster ID may be the same.
   const auto identity = options.member ? IdentityOf(options.member->config) : std::nullopt;
-  if (identity && (saved->standing.member.data_dir.low == identity->id.low ||
-                   std::ranges::count(saved->standing.listed, identity->id.low,
-                                      &replica::Standing::Listed::data_dir) > 0)) {
+  if (identity && (saved->timeline_status.member.data_dir.low == identity->id.low ||
+                   std::ranges::count(saved->timeline_status.listed, identity->id.low,
+                                      &replica::TimelineStatus::Listed::data_dir) > 0)) {
     PINTLE_ASSIGN_OR_RETURN(archive::Keys keys,
                             archive::Keys::Read(options.member->config.archive.key_file));
     if (!keys.all.empty()) return keys;
@@ -118,13 +118,13 @@ absl::StatusOr<archive::Keys> KeysForBackup(Client& client, const BackupPlace& p
 absl::StatusOr<std::optional<BackupLineage>> LineageOfMember(Client& client) {
   PINTLE_ASSIGN_OR_RETURN(const std::optional<health::Details> saved, DetailsOfSavedMember(client));
   if (!saved) return std::nullopt;
-  const replica::Standing& standing = saved->standing;
-  BackupLineage lineage{{.cluster_id = standing.cluster_id,
-                         .timeline = standing.timeline,
-                         .epochs = standing.epochs.chain},
-                        standing.committed().index.value()};
-  lineage.origin.epochs.end.revision = standing.revision;
-  for (const replica::Standing::Listed& each : standing.listed)
+  const replica::TimelineStatus& timeline_status = saved->timeline_status;
+  BackupLineage lineage{{.cluster_id = timeline_status.cluster_id,
+                         .timeline = timeline_status.timeline,
+                         .epochs = timeline_status.epochs.chain},
+                        timeline_status.committed().index.value()};
+  lineage.origin.epochs.end.revision = timeline_status.revision;
+  for (const replica::TimelineStatus::Listed& each : timeline_status.listed)
     lineage.origin.data_dirs.push_back(each.data_dir);
   return lineage;
 }

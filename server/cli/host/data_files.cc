@@ -165,12 +165,10 @@ absl::StatusOr<std::unique_ptr<offline::StoppedMember>> OpenStopped(const Config
   return offline::StoppedMember::Open({config.data_dir, config.wal_dir});
 }
 
-std::optional<replica::Meeting> YieldedIn(const Config& config) {
-  const std::optional<replica::Meeting> meeting =
-      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config))
-          .value_or(std::nullopt);
-  return meeting && meeting->outcome == replica::Meeting::Outcome::kYielded ? meeting
-                                                                            : std::nullopt;
+std::optional<replica::Fork> YieldedIn(const Config& config) {
+  const std::optional<replica::Fork> fork =
+      replica::ReadFork(*storage::MakePosixFileSystem(), OwnDataDir(config)).value_or(std::nullopt);
+  return fork && fork->outcome == replica::Fork::Outcome::kYielded ? fork : std::nullopt;
 }
 
 std::vector<std::string> NotedPeerUrls(const Config& config) {

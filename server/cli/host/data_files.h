@@ -12,7 +12,7 @@
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
 #include "server/convert/offline/stopped_member.h"
-#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/fork.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"
 
@@ -24,8 +24,8 @@ std::string OwnDataDir(const Config& config);
 // nullopt: the member has no data.
 std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
 absl::StatusOr<std::unique_ptr<offline::StoppedMember>> OpenStopped(const Config& config);
-// The meeting of timelines that keeps the member from starting; nullopt: none.
-std::optional<replica::Meeting> YieldedIn(const Config& config);
+// The fork of timelines that keeps the member from starting; nullopt: none.
+std::optional<replica::Fork> YieldedIn(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 

@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "server/cli/host/installation.h"
 #include "server/process/certificate_metrics.h"
-#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/fork.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::cli {
@@ -25,7 +25,7 @@ struct MachineReport {
   std::optional<keyring::Keyring> keyring;
   std::optional<storage::DataDirIdentity> identity;
   bool forces_new_cluster = false;
-  std::optional<replica::Meeting> yielded;
+  std::optional<replica::Fork> yielded;
   std::vector<std::string> unmatched{};  // as in health::OwnData
   bool backup_has_failed = false;
   // What cannot be read is left out.

@@ -82,7 +82,7 @@ absl::StatusOr<archive::Survivor> StoppedSurvivor(const Config& config) {
   const auto recovered = data->Replay(offline::StoppedMember::Extent::kWholeLog);
   spdlog::set_level(level);
   if (!recovered.ok()) return absl::DataLossError(recovered.status().message());
-  const replica::Timeline timeline = (*recovered)->timelines().standing().timeline;
+  const replica::Timeline timeline = (*recovered)->timelines().timeline_status().timeline;
   if (timeline.ancestors.empty()) return archive::Survivor();
   return archive::Survivor{.timeline = timeline.ancestors.front(),
                            .epochs = data->ReplayedEpochs(),
@@ -106,8 +106,8 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
   if (running == nullptr) {
     PINTLE_ASSIGN_OR_RETURN(survivor, StoppedSurvivor(config));
   } else if (const health::Details* details = running->details();
-             details != nullptr && details->standing.is_complete) {
-    const replica::Standing& own = details->standing;
+             details != nullptr && details->timeline_status.is_complete) {
+    const replica::TimelineStatus& own = details->timeline_status;
     survivor = {{own.timeline.id, own.timeline.first_revision, own.revision},
                 own.epochs.chain,
                 details->auth_revision};

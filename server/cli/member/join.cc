@@ -22,7 +22,7 @@ namespace {
 
 // A restore lists the members that it has left out, under the same IDs.
 bool PrecedesRestore(const Config& config, const Survey& survey) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
     return false;
   const std::optional<replica::Timeline> own = StoredTimeline(config);

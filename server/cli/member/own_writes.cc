@@ -35,7 +35,7 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
     for (const std::string& url : config.initial_advertise_peer_urls) {
       const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
       if (!facts.ok() || !facts->details) continue;
-      if (const replica::Standing& own = facts->details->standing; own.is_complete)
+      if (const replica::TimelineStatus& own = facts->details->timeline_status; own.is_complete)
         return OwnHistory{own.revision, own.epochs.chain, {own.lineage()}};
     }
     return OwnHistory();

@@ -81,12 +81,12 @@ absl::Status CheckMayRecoverStopped(const Installation& installation, const Surv
 // The member that responds is not the process of this data directory. Another advertised URL alone
 // does not show that, because the configuration may have changed since the start.
 bool RunsElsewhere(const Config& config, const Survey& survey, const MemberReport& own) {
-  const auto is_configured = [&](const replica::Standing& each) {
+  const auto is_configured = [&](const replica::TimelineStatus& each) {
     return each.member.id == own.member.id && !each.member.peer_urls.empty() &&
            std::ranges::count(config.initial_advertise_peer_urls, each.member.peer_urls.front()) >
                0;
   };
-  if (own.details() == nullptr || is_configured(own.details()->standing)) return false;
+  if (own.details() == nullptr || is_configured(own.details()->timeline_status)) return false;
   return std::ranges::any_of(survey.unlisted, is_configured) || CheckStopped(config).ok();
 }
 
@@ -230,8 +230,8 @@ absl::Status CheckForcedStart(const Config& config) {
 absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
                                  RecoverRequest request) {
   const Config& config = installation.config;
-  if (const std::optional<replica::Meeting> meeting = YieldedIn(config))
-    return Obstacle(meeting->Text(), meeting->Advice());
+  if (const std::optional<replica::Fork> fork = YieldedIn(config))
+    return Obstacle(fork->Text(), fork->Advice());
   PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
   if (!identity) {

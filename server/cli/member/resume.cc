@@ -14,13 +14,12 @@
 namespace pintle::server::cli {
 namespace {
 
-absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting) {
+absl::Status RecordChoice(const Config& config, const replica::Fork& fork) {
   const std::string directory = OwnDataDir(config);
-  const std::string path = replica::MeetingPath(directory);
+  const std::string path = replica::ForkPath(directory);
   struct stat before {};
   if (stat(path.c_str(), &before) != 0) return absl::ErrnoToStatus(errno, path);
-  PINTLE_RETURN_IF_ERROR(
-      WriteMeeting(*storage::MakePosixFileSystem(), directory, Resumed(meeting)));
+  PINTLE_RETURN_IF_ERROR(WriteFork(*storage::MakePosixFileSystem(), directory, Resumed(fork)));
   if (geteuid() != 0 || lchown(path.c_str(), before.st_uid, before.st_gid) == 0)
     return absl::OkStatus();
   return absl::ErrnoToStatus(errno, "chown " + path);
@@ -31,35 +30,34 @@ absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting)
 absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& connector) {
   const Config& config = installation.config;
   PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
-  PINTLE_ASSIGN_OR_RETURN(
-      std::optional<replica::Meeting> meeting,
-      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config)));
-  if (!meeting || meeting->outcome == replica::Meeting::Outcome::kKeptServing) {
+  PINTLE_ASSIGN_OR_RETURN(std::optional<replica::Fork> fork,
+                          replica::ReadFork(*storage::MakePosixFileSystem(), OwnDataDir(config)));
+  if (!fork || fork->outcome == replica::Fork::Outcome::kKeptServing) {
     return Obstacle(
         absl::StrCat("the member in ", config.data_dir, " has not yielded to another timeline"),
         "Run this command on the members that have stopped; `pintle status` names them.");
   }
   // Members may have joined the other timeline since. If none responds, the file has to do.
   if (const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector); survey.ok())
-    *meeting = health::WithRunningMembers(*meeting, *survey);
-  if (!meeting->CanResume()) {
+    *fork = health::WithRunningMembers(*fork, *survey);
+  if (!fork->CanResume()) {
     return Obstacle(
-        meeting->is_fork() && !meeting->is_refounding()
+        fork->reuses_revisions() && !fork->is_refounding()
             ? "the other history has the quorum, so this one can have none"
             : "the other timeline has taken so many members that this one can have no quorum",
-        meeting->Advice());
+        fork->Advice());
   }
   Plan plan{.is_dangerous = true};
   plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",
-                                       meeting->is_refounding()
-                                           ? "the cluster of " + meeting->other.member.name
-                                           : Describe(meeting->other.timeline),
+                                       fork->is_refounding()
+                                           ? "the cluster of " + fork->other.member.name
+                                           : Describe(fork->other.timeline),
                                        " stops. Its members keep their data, but clients no longer "
                                        "see the writes that only it has."));
-  if (meeting->outcome == replica::Meeting::Outcome::kYielded) {
+  if (fork->outcome == replica::Fork::Outcome::kYielded) {
     plan.steps.push_back(
-        {absl::StrCat("let ", config.name, " continue with ", Describe(meeting->own.timeline)),
-         [&config, meeting = *meeting] { return RecordChoice(config, meeting); }});
+        {absl::StrCat("let ", config.name, " continue with ", Describe(fork->own.timeline)),
+         [&config, fork = *fork] { return RecordChoice(config, fork); }});
   }
   if (installation.supervisor != nullptr) plan.steps.push_back(StartStep(installation));
   plan.notes.push_back(absl::StrCat(

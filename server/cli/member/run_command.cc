@@ -25,7 +25,7 @@ namespace {
 
 // The others were restored without this member: it was down, or its volume was not in use.
 bool HasMissedRestore(const Config& config, const Survey& survey) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   if (!survey.HasQuorum() || timelines.size() != 1 ||
       timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
     return false;
@@ -37,7 +37,7 @@ bool HasMissedRestore(const Config& config, const Survey& survey) {
 
 // AwaitFounding has the last word on that.
 bool MayMeanNewCluster(const Config& config, const Survey& survey) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   const Membership meant = InitialMembership(config);
   const auto is_listed = [&](const auto& each) { return survey.Find(each.id) != nullptr; };
   return WouldFoundCluster(config) && !timelines.empty() && survey.cluster_id != meant.cluster_id &&

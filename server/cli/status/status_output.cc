@@ -42,7 +42,7 @@ std::vector<std::string> RowOf(const Survey& survey, const MemberReport& report)
 }
 
 std::string HistoryText(const Survey& survey) {
-  const std::vector<replica::Standing> timelines = survey.Timelines();
+  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
   if (timelines.size() != 1) return "";
   const std::optional<absl::Duration> age = survey.LastBackupAge();
   return absl::StrCat(
@@ -79,8 +79,8 @@ nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
   object["alarms"] = json::array();
   for (const auto& [type, member] : report.facts->alarms) object["alarms"].push_back(type);
   if (const health::Details* details = report.details()) {
-    object["timeline"] = absl::StrCat(absl::Hex(details->standing.timeline.id));
-    object["revision"] = details->standing.revision;
+    object["timeline"] = absl::StrCat(absl::Hex(details->timeline_status.timeline.id));
+    object["revision"] = details->timeline_status.revision;
     if (details->progress) {
       object["log"] = health::ProgressJson(*details->progress);
       object["links"] = health::LinksJson(*details);

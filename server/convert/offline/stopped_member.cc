@@ -69,7 +69,7 @@ absl::StatusOr<std::string> StoppedMember::Meta(std::string_view name) {
 absl::StatusOr<const replica::Member*> StoppedMember::Replay(Extent extent) {
   replayed_ = std::make_unique<Replayed>(files_);
   const storage::Place& own = layout_.own;
-  for (const char* note : {storage::kMeetingPath, storage::kForcedPath})
+  for (const char* note : {storage::kForkPath, storage::kForcedPath})
     replayed_->files.Remove(own.data_dir + note).IgnoreError();
   replica::MemberOptions options;
   options.force_new_cluster = replayed_->is_recovered = extent == Extent::kWholeLog;

@@ -1,4 +1,4 @@
-// Holding and raising the cluster's feature level (docs/decisions/0012-downgrade.md).
+// Holding and raising the cluster's feature level (docs/decisions/0012-feature-level.md).
 //
 // An enabled Maintenance.Downgrade is replicated state that every member reports, and that holds
 // the level. kFinishUpgradeMethod raises the level at once, and cancels the downgrade. Each call

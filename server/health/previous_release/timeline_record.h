@@ -7,7 +7,7 @@
 
 #include "server/health/survey.h"
 #include "server/replica/previous_release/timeline_writes.h"
-#include "server/replica/timelines/standing.h"
+#include "server/replica/timelines/timeline_status.h"
 
 namespace pintle::server::health::previous_release {
 
@@ -23,7 +23,7 @@ struct TimelineRecord {
 };
 
 // Of the surveyed cluster, as far as it concerns the data with that identity.
-inline TimelineRecord RecordOfCluster(const Survey& survey, const replica::Standing& cluster,
+inline TimelineRecord RecordOfCluster(const Survey& survey, const replica::TimelineStatus& cluster,
                                       const storage::DataDirIdentity& identity) {
   // A cluster that was founded again with the same flags has the same IDs.
   if (cluster.timeline.kind == replica::Timeline::Kind::kFirst &&

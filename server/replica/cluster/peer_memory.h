@@ -1,5 +1,5 @@
 // PeerMemory: the other members' memory limits, since each of them has to apply what this one
-// admits (docs/decisions/0013-backlog.md#large-requests).
+// admits (docs/decisions/0013-memory-limits.md#large-requests).
 //
 // A limit must also count while its member is down. So it is kept in the data directory, and every
 // member passes on the limits that it knows, for those that have never met that member.

@@ -1,4 +1,4 @@
-// EpochChain: the identity of a history (docs/decisions/0027-timelines.md).
+// EpochChain: the identity of a history (docs/decisions/0027-epochs.md).
 //
 // Each leader begins an epoch with a random ID, and so does each recovery and restore. One process
 // writes all entries of an epoch, so two copies agree through the shorter part of their last common

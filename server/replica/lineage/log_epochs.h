@@ -1,4 +1,4 @@
-// LogEpochs: the epochs of a member's log (docs/decisions/0027-timelines.md).
+// LogEpochs: the epochs of a member's log (docs/decisions/0027-epochs.md).
 //
 // The store's chain is not enough to compare members: it is behind after a restart, and empty while
 // the store is rebuilt. A plain value.

@@ -88,7 +88,8 @@ Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
 // Release 1.2.0 closes a connection that begins in protocol 3. So a hello offers protocol 2 as well
 // while the peer may run that release; a peer of this one still responds in protocol 3.
 void AsioPeerTransport::RefreshHello(Hello& hello) const {
-  hello.standing = std::make_shared<const pintlepb::Standing>(handler_->OwnStanding());
+  hello.timeline_status =
+      std::make_shared<const pintlepb::TimelineStatus>(handler_->OwnTimelineStatus());
   // A check looks for another process than the connected one, which may have been rolled back.
   const PeerSession* session = hello.is_check ? nullptr : SessionOf(hello.to);
   const bool is_upgraded =
@@ -112,9 +113,9 @@ void AsioPeerTransport::ProbeDropped(const std::vector<Peer>& dropped) {
 }
 
 // A member that this one has removed is not dialed otherwise.
-std::optional<HelloRefused> AsioPeerTransport::ReviewStanding(const Hello& hello) {
+std::optional<HelloRefused> AsioPeerTransport::ReviewTimelineStatus(const Hello& hello) {
   constexpr size_t kMaxDialedBack = 16;
-  std::optional<HelloRefused> refused = handler_->OnStanding(*hello.standing);
+  std::optional<HelloRefused> refused = handler_->OnTimelineStatus(*hello.timeline_status);
   const raft::MemberId peer = hello.from;
   if (!refused || !refused->dials_back || contacts_.contains(peer) || dialed_back_.contains(peer) ||
       dialed_back_.size() >= kMaxDialedBack || PeerAddressesOf(hello.self.peer_urls).empty())
@@ -139,7 +140,7 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
           .on_gone = [] {},
           .on_refused =
               [this](const HelloRefused& refused) {
-                if (refused.has_standing()) OnRefused(refused);
+                if (refused.has_timeline_status()) OnRefused(refused);
               },
           .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
           .refresh =

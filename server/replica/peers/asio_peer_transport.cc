@@ -271,7 +271,8 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, Acceptor& acceptor) {
       std::move(socket), acceptor.address.tls, options_,
       HelloOk{.member = options_.self, .data_dir = self_.data_dir, .process = process_},
       PeerSession::Callbacks{
-          .review_standing = [this](const Hello& hello) { return ReviewStanding(hello); },
+          .review_timeline_status =
+              [this](const Hello& hello) { return ReviewTimelineStatus(hello); },
           .objection = [this](const Hello& hello,
                               const std::string& source) { return ReviewHello(hello, source); },
           .on_greeted = [this](PeerSession& greeted,

@@ -97,7 +97,7 @@ class AsioPeerTransport final : public PeerTransport {
   // Who is talked to: asio_peer_contacts.cc.
   void FollowSet();
   void ProbeDropped(const std::vector<Peer>& dropped);
-  std::optional<HelloRefused> ReviewStanding(const Hello& hello);
+  std::optional<HelloRefused> ReviewTimelineStatus(const Hello& hello);
   // A link that only sends handshakes.
   std::shared_ptr<PeerLink> MakeProbe(const Peer& peer, std::function<void()> on_unreachable);
   Hello HelloTo(raft::MemberId peer) const;

@@ -33,9 +33,10 @@ std::optional<PeerPage> FounderPort::OnPage(std::string_view path) {
   return PeerPage{.headers = "", .body = proposal_};
 }
 
-pintlepb::Standing FounderPort::OwnStanding() { return {}; }
+pintlepb::TimelineStatus FounderPort::OwnTimelineStatus() { return {}; }
 
-std::optional<HelloRefused> FounderPort::OnStanding(const pintlepb::Standing& /*standing*/) {
+std::optional<HelloRefused> FounderPort::OnTimelineStatus(
+    const pintlepb::TimelineStatus& /*timeline_status*/) {
   return HelloRefused{.text =
                           "the member has no data, and is waiting for the other initial members"};
 }

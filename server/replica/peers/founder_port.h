@@ -32,7 +32,8 @@ class FounderPort final : private PeerHandler {
 
  private:
   MemberListResponse OnMemberListRequest() override { return {.has_no_data = has_no_data_}; }
-  std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) override;
+  std::optional<HelloRefused> OnTimelineStatus(
+      const pintlepb::TimelineStatus& timeline_status) override;
   std::optional<PeerPage> OnPage(std::string_view path) override;
   // It accepts no handshake and dials no peer, so none of these is called.
   void OnMessage(raft::Message /*message*/) override {}
@@ -41,7 +42,7 @@ class FounderPort final : private PeerHandler {
   void OnGone(raft::MemberId /*peer*/) override {}
   void OnRequest(const pintlepb::PeerRequest& /*request*/, Respond /*respond*/) override {}
   void OnRefused(const HelloRefused& /*refused*/) override {}
-  pintlepb::Standing OwnStanding() override;
+  pintlepb::TimelineStatus OwnTimelineStatus() override;
 
   const std::string proposal_;
   net::EventLoop loop_;

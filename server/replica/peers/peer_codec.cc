@@ -42,7 +42,7 @@ bool IsSmallEnoughToParse(const Frame& frame) {
   return frame.body.size() - record.size() <= kMaxMessageBytes;
 }
 
-// Member lists, standings and records have further limits, which their FromProto checks.
+// Member lists, statuses and records have further limits, which their FromProto checks.
 bool IsWithinLimits(const PeerMessage& message) {
   const pintlepb::PeerRequest& request = message.request();
   const pintlepb::MemberStatus& status = request.status();
@@ -87,7 +87,7 @@ std::string EncodeHello(const Hello& hello) {
   }
   out.set_restored_revision(hello.self.restored.revision);
   out.set_restored_hash(hello.self.restored.hash);
-  if (hello.standing != nullptr) *out.mutable_standing() = *hello.standing;
+  if (hello.timeline_status != nullptr) *out.mutable_timeline_status() = *hello.timeline_status;
   out.set_process(hello.process.value());
   out.set_is_check(hello.is_check);
   return EncodeFrame(message, hello.lowest_version);
@@ -97,18 +97,19 @@ bool DecodeHello(const Frame& frame, Hello& hello) {
   PeerMessage message;
   if (!DecodeFrame(frame, message) || !message.has_hello()) return false;
   const pintlepb::Hello& in = message.hello();
-  hello = {.lowest_version = in.lowest_version(),
-           .highest_version = in.highest_version(),
-           .cluster_id = in.cluster_id(),
-           .from = raft::MemberId(in.from()),
-           .to = raft::MemberId(in.to()),
-           .self = {.data_dir = {.high = in.data_dir_high(), .low = in.data_dir_low()},
-                    .feature_level = in.feature_level(),
-                    .peer_urls = {in.peer_urls().begin(), in.peer_urls().end()},
-                    .restored = {.revision = in.restored_revision(), .hash = in.restored_hash()}},
-           .standing = std::make_shared<const pintlepb::Standing>(in.standing()),
-           .process = ProcessId(in.process()),
-           .is_check = in.is_check()};
+  hello = {
+      .lowest_version = in.lowest_version(),
+      .highest_version = in.highest_version(),
+      .cluster_id = in.cluster_id(),
+      .from = raft::MemberId(in.from()),
+      .to = raft::MemberId(in.to()),
+      .self = {.data_dir = {.high = in.data_dir_high(), .low = in.data_dir_low()},
+               .feature_level = in.feature_level(),
+               .peer_urls = {in.peer_urls().begin(), in.peer_urls().end()},
+               .restored = {.revision = in.restored_revision(), .hash = in.restored_hash()}},
+      .timeline_status = std::make_shared<const pintlepb::TimelineStatus>(in.timeline_status()),
+      .process = ProcessId(in.process()),
+      .is_check = in.is_check()};
   return true;
 }
 
@@ -139,7 +140,7 @@ std::string EncodeHelloRefused(const HelloRefused& refused, uint32_t version) {
   pintlepb::HelloRefused& out = *message.mutable_refused();
   out.set_reason(static_cast<pintlepb::HelloRefused::Reason>(refused.reason));
   out.set_text(refused.text);
-  if (refused.has_standing()) *out.mutable_standing() = *refused.standing;
+  if (refused.has_timeline_status()) *out.mutable_timeline_status() = *refused.timeline_status;
   out.set_listed_url(refused.listed_url);
   return EncodeFrame(message, version);
 }
@@ -149,10 +150,11 @@ bool DecodeHelloRefused(const Frame& frame, HelloRefused& refused) {
   if (!DecodeFrame(frame, message) || !message.has_refused()) return false;
   const pintlepb::HelloRefused& in = message.refused();
   const bool is_known = pintlepb::HelloRefused::Reason_IsValid(in.reason());
-  refused = {.reason = is_known ? static_cast<Refusal>(in.reason()) : Refusal::kOther,
-             .text = in.text(),
-             .standing = std::make_shared<const pintlepb::Standing>(in.standing()),
-             .listed_url = in.listed_url()};
+  refused = {
+      .reason = is_known ? static_cast<Refusal>(in.reason()) : Refusal::kOther,
+      .text = in.text(),
+      .timeline_status = std::make_shared<const pintlepb::TimelineStatus>(in.timeline_status()),
+      .listed_url = in.listed_url()};
   return true;
 }
 

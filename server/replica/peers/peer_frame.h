@@ -51,7 +51,7 @@ struct Hello {
   raft::MemberId from;
   raft::MemberId to;
   PeerSelf self;
-  std::shared_ptr<const pintlepb::Standing> standing{};
+  std::shared_ptr<const pintlepb::TimelineStatus> timeline_status{};
   ProcessId process{};
   bool is_check = false;  // it only asks which process responds, and opens no session
 };

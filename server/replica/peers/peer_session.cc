@@ -212,7 +212,7 @@ std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
   const auto other = [](std::string text) { return HelloRefused{.text = std::move(text)}; };
   // This comes first, because some of the later reasons make the dialer exit.
   if (hello.highest_version < options_.lowest_version) return other(TooOldText(hello.from));
-  if (auto refused = callbacks_.review_standing(hello)) return refused;
+  if (auto refused = callbacks_.review_timeline_status(hello)) return refused;
   if (hello.cluster_id != options_.cluster_id) {
     return other(
         absl::StrFormat("cluster ID mismatch: peer %x, local %x: check --initial-cluster and "

@@ -24,7 +24,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
  public:
   struct Callbacks {
     // Comes first: a restore may have changed the cluster's ID, and those of its members.
-    std::function<std::optional<HelloRefused>(const Hello&)> review_standing;
+    std::function<std::optional<HelloRefused>(const Hello&)> review_timeline_status;
     // Why the greeting is not taken, besides cluster, target and versions.
     std::function<std::optional<HelloRefused>(const Hello&, const std::string& source)> objection;
     std::function<void(PeerSession&, const Hello&)> on_greeted;

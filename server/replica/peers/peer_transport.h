@@ -32,7 +32,7 @@
 namespace pintlepb {
 class PeerRequest;
 class PeerResponse;
-class Standing;
+class TimelineStatus;
 }  // namespace pintlepb
 
 namespace pintle::server::replica {
@@ -71,7 +71,7 @@ enum class Refusal : uint8_t {
   kOther = 0,         // tried again, for ever
   kRemoved = 1,       // we are no member any more
   kOtherDataDir = 2,  // we came back without our data
-  // The peer is on another timeline, and has sent its standing.
+  // The peer is on another timeline, and has sent its timeline status.
   kMustYield = 3,
   kPeerYields = 4,
   kClone = 5,  // another process responds at our listed peer URL (peer_processes.h)
@@ -80,15 +80,15 @@ enum class Refusal : uint8_t {
 struct HelloRefused {
   Refusal reason = Refusal::kOther;
   std::string text{};
-  std::shared_ptr<const pintlepb::Standing> standing{};  // not null if has_standing()
+  std::shared_ptr<const pintlepb::TimelineStatus> timeline_status{};  // not null if has_standing()
   std::string listed_url{};  // with kClone: where the other process responds
   // Not sent. The dialer's timeline decides, which it does only when it accepts a connection.
   bool dials_back = false;
 
-  bool has_standing() const {
+  bool has_timeline_status() const {
     return reason == Refusal::kMustYield || reason == Refusal::kPeerYields;
   }
-  std::string Explanation() const { return has_standing() ? "the timelines differ" : text; }
+  std::string Explanation() const { return has_timeline_status() ? "the timelines differ" : text; }
 };
 
 // Receives what arrives from other members.
@@ -113,8 +113,9 @@ class PeerHandler {
   // For a reason other than kOther.
   virtual void OnRefused(const HelloRefused& refused) = 0;
   // What goes with each handshake of this member, and the first check of each peer's.
-  virtual pintlepb::Standing OwnStanding() = 0;
-  virtual std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) = 0;
+  virtual pintlepb::TimelineStatus OwnTimelineStatus() = 0;
+  virtual std::optional<HelloRefused> OnTimelineStatus(
+      const pintlepb::TimelineStatus& timeline_status) = 0;
 };
 
 class PeerTransport {

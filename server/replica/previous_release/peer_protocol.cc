@@ -29,7 +29,13 @@ enum OldFrameKind : uint8_t {
 };
 enum Topic : uint8_t { kLeaseTopic = 1, kMemberChangeTopic = 2, kReportTopic = 3 };
 // The first byte of a question on the reports' topic.
-enum Tag : uint8_t { kReport = 1, kActivity = 'a', kNotice = 'c', kRecords = 'r', kStanding = 's' };
+enum Tag : uint8_t {
+  kReport = 1,
+  kActivity = 'a',
+  kNotice = 'c',
+  kRecords = 'r',
+  kTimelineStatus = 's'
+};
 enum HashKind : uint8_t { kChain = 1, kContent = 2 };
 
 constexpr std::string_view kMagic = "PINTLPRS";
@@ -94,11 +100,11 @@ void PutHello(std::string& out, const pintlepb::Hello& hello) {
   }
   PutFixed64s(out, hello.restored_revision(), hello.restored_hash());
   // Release 1.2.0 takes 4 KiB. A recovered member sends it hellos even after the level has risen.
-  constexpr size_t kMaxStandingBytes = 3500;
-  pintlepb::Standing standing = hello.standing();
-  if (standing.ByteSizeLong() > kMaxStandingBytes) standing.clear_epochs();
-  PutVarints(out, standing.ByteSizeLong());
-  out += standing.SerializeAsString();
+  constexpr size_t kMaxTimelineStatusBytes = 3500;
+  pintlepb::TimelineStatus timeline_status = hello.timeline_status();
+  if (timeline_status.ByteSizeLong() > kMaxTimelineStatusBytes) timeline_status.clear_epochs();
+  PutVarints(out, timeline_status.ByteSizeLong());
+  out += timeline_status.SerializeAsString();
   PutFixed64s(out, hello.process());
   PutByte(out, hello.is_check() ? 1 : 0);
 }
@@ -118,7 +124,7 @@ bool TakeHello(FieldReader& in, pintlepb::Hello& hello) {
     hello.add_peer_urls(in.Bytes(in.Fixed32()));
   hello.set_restored_revision(in.Signed64());
   hello.set_restored_hash(in.Fixed64());
-  if (!proto::Parse(in.Bytes(in.Varint()), *hello.mutable_standing())) return false;
+  if (!proto::Parse(in.Bytes(in.Varint()), *hello.mutable_timeline_status())) return false;
   hello.set_process(in.Fixed64());
   hello.set_is_check((in.Byte() & 1) != 0);
   if (!in.ok()) hello.set_highest_version(kOlderProtocol);
@@ -141,9 +147,9 @@ bool TakeRefusal(FieldReader& in, PeerMessage& message) {
   refused.set_reason(static_cast<Refused::Reason>(in.Byte()));
   const std::string text = in.Rest();
   if (refused.reason() == Refused::MUST_YIELD || refused.reason() == Refused::PEER_YIELDS) {
-    if (!proto::Parse(text, *refused.mutable_standing())) return false;
-    // The verdict is one of release 1.1.0, with which no connection is possible on any timeline.
-    if ((refused.standing().flags() & pintlepb::Standing::HAS_AGE) == 0)
+    if (!proto::Parse(text, *refused.mutable_timeline_status())) return false;
+    // The decision is one of release 1.1.0, with which no connection is possible on any timeline.
+    if ((refused.timeline_status().flags() & pintlepb::TimelineStatus::HAS_AGE) == 0)
       message.mutable_accepted()->set_version(kOlderProtocol);
     return true;
   }
@@ -210,9 +216,9 @@ void PutQuestion(std::string& out, const PeerRequest& request) {
   } else if (request.has_check_notice()) {
     begin(kReportTopic, kNotice);
     PutFixed64s(out, request.check_notice().member(), request.check_notice().index());
-  } else if (request.has_standing()) {
-    begin(kReportTopic, kStanding);
-    out += request.standing().SerializeAsString();
+  } else if (request.has_timeline_status()) {
+    begin(kReportTopic, kTimelineStatus);
+    out += request.timeline_status().SerializeAsString();
   } else if (request.has_activity()) {
     begin(kReportTopic, kActivity);
   } else if (request.has_records()) {
@@ -254,7 +260,8 @@ bool TakeQuestion(FieldReader& in, PeerRequest& request) {
   }
   if (topic != kReportTopic) return false;
   if (first_byte == kReport) return TakeReport(in, *request.mutable_status());
-  if (first_byte == kStanding) return proto::Parse(in.Rest(), *request.mutable_standing());
+  if (first_byte == kTimelineStatus)
+    return proto::Parse(in.Rest(), *request.mutable_timeline_status());
   if (first_byte == kActivity) request.mutable_activity();
   if (first_byte == kRecords) TakeRecordRequest(in, *request.mutable_records());
   if (first_byte == kNotice) {
@@ -275,8 +282,8 @@ void PutAnswer(std::string& out, const PeerResponse& response) {
   } else if (response.has_member_change()) {
     base::AppendFixed32(out, response.member_change().code());
     out += response.member_change().message();
-  } else if (response.has_standing()) {
-    out += response.standing().SerializeAsString();
+  } else if (response.has_timeline_status()) {
+    out += response.timeline_status().SerializeAsString();
   } else if (response.has_records()) {
     const pintlepb::RecordResponse& page = response.records();
     PutVarints(out, page.timeline(), page.index(), page.hash(), page.compacted(),
@@ -313,7 +320,8 @@ bool TakeAnswer(FieldReader& in, PeerResponse& response) {
   const uint64_t number = in.Fixed64();
   response.set_id(number >> kRequestKindBits);
   const auto kind = static_cast<uint8_t>(number);
-  if (kind == PeerRequest::kStanding) return proto::Parse(in.Rest(), *response.mutable_standing());
+  if (kind == PeerRequest::kTimelineStatus)
+    return proto::Parse(in.Rest(), *response.mutable_timeline_status());
   if (kind == PeerRequest::kActivity) response.set_activity_json(in.Rest());
   if (kind == PeerRequest::kRecords) TakeRecordResponse(in, *response.mutable_records());
   if (kind == PeerRequest::kMemberChange) {
@@ -360,8 +368,9 @@ uint8_t EncodePeerFrame(const PeerMessage& message, std::string& body) {
       return kHelloOk;
     case PeerMessage::kRefused:  // a clone's text starts with its listed URL
       PutByte(body, message.refused().reason());
-      body += message.refused().has_standing() ? message.refused().standing().SerializeAsString()
-                                               : message.refused().text();
+      body += message.refused().has_timeline_status()
+                  ? message.refused().timeline_status().SerializeAsString()
+                  : message.refused().text();
       return kHelloRefused;
     case PeerMessage::kRequest:
       PutQuestion(body, message.request());

@@ -23,7 +23,7 @@ inline constexpr std::string_view kStuckArchiveError = "still waiting";
 // Appends the frame's body to `body`, and returns its kind.
 uint8_t EncodePeerFrame(const pintlepb::PeerMessage& message, std::string& body);
 // False: the kind is unknown, or the body is malformed. Release 1.1.0 also names version 2, but
-// lacks process IDs and obeys any verdict on its timeline; its handshake is decoded as version 1.
+// lacks process IDs and obeys any decision on its timeline; its handshake is decoded as version 1.
 bool DecodePeerFrame(uint8_t kind, std::string_view body, pintlepb::PeerMessage& message);
 // DecodePeerFrame limits the records of such a frame, so it may have any size.
 bool IsRecordResponse(uint8_t kind, std::string_view body);

@@ -40,7 +40,7 @@ bool HaveOtherContent(const raft::Entry& a, const raft::Entry& b) {
 }  // namespace
 
 void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logged) {
-  const Standing saved = deps_.timelines.standing();
+  const TimelineStatus saved = deps_.timelines.timeline_status();
   log_ = {.epochs = saved.epochs, .history = saved.history};
   // The file is written independently of the WAL, which may have lost the entry since.
   if (const raft::EntryId last = log_.epochs.last();
@@ -188,15 +188,15 @@ bool HistoryGuard::Excludes(raft::EntryId entry, const raft::RawNode& node) {
 
 void HistoryGuard::Exchange(raft::MemberId peer, std::optional<raft::Message> chunk) {
   pintlepb::PeerRequest request;
-  *request.mutable_standing() = ToProto(deps_.timelines.standing());
+  *request.mutable_timeline_status() = ToProto(deps_.timelines.timeline_status());
   deps_.transport.Ask(
       peer, request, deps_.options.request_timeout(),
       [this, chunk = std::move(chunk)](const pintlepb::PeerResponse* response) {
-        Standing other;
-        if (response == nullptr || !FromProto(response->standing(), other) || !Compare(other) ||
-            !chunk)
+        TimelineStatus other;
+        if (response == nullptr || !FromProto(response->timeline_status(), other) ||
+            !Compare(other) || !chunk)
           return;
-        const bool is_incomparable = AreIncomparable(deps_.timelines.standing(), other);
+        const bool is_incomparable = AreIncomparable(deps_.timelines.timeline_status(), other);
         deps_.loop_mailbox.Post([this, is_incomparable, chunk = *chunk](Replica& replica) {
           // Entries that it has taken from this leader show that it has this history.
           if (is_incomparable && chunk.term != followed_term_ &&
@@ -237,14 +237,14 @@ void HistoryGuard::SetAside(const raft::Message& chunk, const raft::RawNode& nod
   });
 }
 
-bool HistoryGuard::Compare(const Standing& other) {
+bool HistoryGuard::Compare(const TimelineStatus& other) {
   if (!deps_.timelines.SharesHistory(other)) {
     deps_.loop_mailbox.Post([this, peer = raft::MemberId(other.member.id)](Replica&) {
       foreign_[peer] = deps_.clock.Now();
     });
     return false;
   }
-  if (Standing own = deps_.timelines.standing();
+  if (TimelineStatus own = deps_.timelines.timeline_status();
       own.timeline.id == other.timeline.id && own.history.FillGaps(other.history))
     deps_.loop_mailbox.Post(
         [this, peer = other.history](Replica&) { log_.history.FillGaps(peer); });

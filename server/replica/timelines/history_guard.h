@@ -2,7 +2,7 @@
 // below its commit index for equal, and install any snapshot.
 //
 // A handshake compares histories, but they can also part while a connection lasts. So the guard
-// checks what a leader sends, and exchanges standings with each peer once a second and before a
+// checks what a leader sends, and exchanges statuses with each peer once a second and before a
 // snapshot. It only drops messages; the TimelineKeeper decides which member stops. A member that is
 // too far behind for a comparison sets its data aside, and then takes a snapshot.
 //
@@ -43,8 +43,8 @@ class HistoryGuard {
   void Tick(const raft::RawNode& node);
   bool Admits(const raft::Message& message, const raft::RawNode& node);
 
-  // Any thread. Takes a peer's standing; false: it has another history.
-  bool Compare(const Standing& other);
+  // Any thread. Takes a peer's timeline status; false: it has another history.
+  bool Compare(const TimelineStatus& other);
   // Any thread. This member may be outside the serving history. Its peers' hashes would then start
   // a repair, which destroys its writes.
   bool in_dispute() const { return in_dispute_; }

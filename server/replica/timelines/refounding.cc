@@ -12,35 +12,35 @@
 namespace pintle::server::replica {
 namespace {
 
-using Listed = Standing::Listed;
+using Listed = TimelineStatus::Listed;
 
-const Listed* ListedById(const Standing& side, uint64_t id) {
+const Listed* ListedById(const TimelineStatus& side, uint64_t id) {
   const auto found = std::ranges::find(side.listed, id, &Listed::id);
   return found == side.listed.end() ? nullptr : &*found;
 }
 
 // A member that was replaced has another ID at the same address.
-const Listed* ListedInPlaceOf(const Standing& side, const Listed& member) {
+const Listed* ListedInPlaceOf(const TimelineStatus& side, const Listed& member) {
   if (const Listed* same = ListedById(side, member.id)) return same;
   const auto found = std::ranges::find(side.listed, member.address, &Listed::address);
   return member.address == 0 || found == side.listed.end() ? nullptr : &*found;
 }
 
-Listed OwnEntryOf(const Standing& side) {
+Listed OwnEntryOf(const TimelineStatus& side) {
   const Listed* listed = ListedById(side, side.member.id);
   return listed == nullptr ? Listed{.id = side.member.id} : *listed;
 }
 
 bool HasNeverJoined(const Listed& member) { return member.is_founder && member.data_dir == 0; }
 
-bool ListsShareDataDir(const Standing& a, const Standing& b) {
+bool ListsShareDataDir(const TimelineStatus& a, const TimelineStatus& b) {
   return std::ranges::any_of(a.listed, [&](const Listed& each) {
     return each.data_dir != 0 && std::ranges::count(b.listed, each.data_dir, &Listed::data_dir) > 0;
   });
 }
 
 // A member that has joined later may lack its cluster's token, so a shared ID overrules that.
-bool HasNewToken(const Standing& side, const Standing& other) {
+bool HasNewToken(const TimelineStatus& side, const TimelineStatus& other) {
   const auto is_shared = [&](const Listed& each) { return ListedById(other, each.id) != nullptr; };
   if (side.cluster_id == other.cluster_id || std::ranges::any_of(side.listed, is_shared))
     return false;
@@ -55,7 +55,7 @@ bool HasNewToken(const Standing& side, const Standing& other) {
 
 // `side` is a cluster of its founding's own timeline, and waits for a member that has run in
 // `other`.
-bool AwaitsMemberOf(const Standing& side, const Standing& other) {
+bool AwaitsMemberOf(const TimelineStatus& side, const TimelineStatus& other) {
   return side.timeline.kind == Timeline::Kind::kFirst &&
          std::ranges::any_of(side.listed, [&](const Listed& each) {
            const Listed* there = HasNeverJoined(each) ? ListedInPlaceOf(other, each) : nullptr;
@@ -64,11 +64,11 @@ bool AwaitsMemberOf(const Standing& side, const Standing& other) {
 }
 
 // The lists look the same if the older cluster's third member first started in the newer one.
-bool HasOlderData(const Standing& side, const Standing& other) {
+bool HasOlderData(const TimelineStatus& side, const TimelineStatus& other) {
   return other.data_age && side.data_age.value_or(side.age) > *other.data_age;
 }
 
-bool YieldsAsRefounded(const Standing& side, const Standing& other) {
+bool YieldsAsRefounded(const TimelineStatus& side, const TimelineStatus& other) {
   if (!WasFoundedWithout(side, other) || HasOlderData(side, other) ||
       side.RoundAgainst(other) > other.RoundAgainst(side))
     return false;
@@ -80,14 +80,14 @@ bool YieldsAsRefounded(const Standing& side, const Standing& other) {
   return std::tie(side.age, side.member.id) < std::tie(other.age, other.member.id);
 }
 
-bool YieldsToChoice(const Standing& side, const Standing& other) {
+bool YieldsToChoice(const TimelineStatus& side, const TimelineStatus& other) {
   return other.in_step && other.RoundAgainst(side) > side.RoundAgainst(other);
 }
 
 }  // namespace
 
-std::vector<Standing::Listed> SummaryOf(const MemberList& list,
-                                        const std::vector<uint64_t>& founders) {
+std::vector<TimelineStatus::Listed> SummaryOf(const MemberList& list,
+                                              const std::vector<uint64_t>& founders) {
   std::vector<Listed> summary;
   summary.reserve(list.members.size());
   for (const ClusterMember& member : list.members) {
@@ -100,13 +100,13 @@ std::vector<Standing::Listed> SummaryOf(const MemberList& list,
   return summary;
 }
 
-bool ListsOtherDataDir(const Standing& side, const Standing& other) {
+bool ListsOtherDataDir(const TimelineStatus& side, const TimelineStatus& other) {
   const Listed* listed = ListedById(side, other.member.id);
   return listed != nullptr && listed->data_dir != 0 &&
          listed->data_dir != other.member.data_dir.low;
 }
 
-bool WasFoundedWithout(const Standing& side, const Standing& other) {
+bool WasFoundedWithout(const TimelineStatus& side, const TimelineStatus& other) {
   const Listed self = OwnEntryOf(side);
   if (!side.is_complete || side.timeline.kind != Timeline::Kind::kFirst || !self.is_founder ||
       !other.is_complete || ListsShareDataDir(side, other) || HasNewToken(side, other))
@@ -130,15 +130,16 @@ bool WasFoundedWithout(const Standing& side, const Standing& other) {
   return side.in_step && !other.listed.empty() && ListedById(other, self.id) == nullptr;
 }
 
-bool IsRefounding(const Standing& a, const Standing& b) {
+bool IsRefounding(const TimelineStatus& a, const TimelineStatus& b) {
   return WasFoundedWithout(a, b) || WasFoundedWithout(b, a);
 }
 
-Verdict JudgeRefounding(const Standing& own, const Standing& other) {
+ForkDecision JudgeRefounding(const TimelineStatus& own, const TimelineStatus& other) {
   PINTLE_CHECK(IsRefounding(own, other), "other rules decide between these two");
-  if (YieldsAsRefounded(own, other)) return Verdict::kOwnYields;
-  if (YieldsAsRefounded(other, own) || YieldsToChoice(other, own)) return Verdict::kOtherYields;
-  return YieldsToChoice(own, other) ? Verdict::kOwnYields : Verdict::kUndecided;
+  if (YieldsAsRefounded(own, other)) return ForkDecision::kOwnYields;
+  if (YieldsAsRefounded(other, own) || YieldsToChoice(other, own))
+    return ForkDecision::kOtherYields;
+  return YieldsToChoice(own, other) ? ForkDecision::kOwnYields : ForkDecision::kUndecided;
 }
 
 }  // namespace pintle::server::replica

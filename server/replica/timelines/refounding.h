@@ -13,24 +13,24 @@
 #include <vector>
 
 #include "server/replica/membership/member_list.h"
-#include "server/replica/timelines/standing.h"
+#include "server/replica/timelines/timeline_status.h"
 
 namespace pintle::server::replica {
 
-// For a standing. `founders`: the IDs of the initial members.
-std::vector<Standing::Listed> SummaryOf(const MemberList& list,
-                                        const std::vector<uint64_t>& founders);
+// For a timeline status. `founders`: the IDs of the initial members.
+std::vector<TimelineStatus::Listed> SummaryOf(const MemberList& list,
+                                              const std::vector<uint64_t>& founders);
 
 // `side` was founded without `other`'s member, which has the data of another founding. Never if a
 // new --initial-cluster-token has said that this is meant.
-bool WasFoundedWithout(const Standing& side, const Standing& other);
+bool WasFoundedWithout(const TimelineStatus& side, const TimelineStatus& other);
 // In either direction.
-bool IsRefounding(const Standing& a, const Standing& b);
+bool IsRefounding(const TimelineStatus& a, const TimelineStatus& b);
 // `side` lists `other`'s member with another data directory than the one that it runs on.
-bool ListsOtherDataDir(const Standing& side, const Standing& other);
+bool ListsOtherDataDir(const TimelineStatus& side, const TimelineStatus& other);
 
-// For two standings of which IsRefounding holds. The side that was founded without the other
+// For two statuses of which IsRefounding holds. The side that was founded without the other
 // yields, unless its data is the older, or `pintle member resume` has chosen it.
-Verdict JudgeRefounding(const Standing& own, const Standing& other);
+ForkDecision JudgeRefounding(const TimelineStatus& own, const TimelineStatus& other);
 
 }  // namespace pintle::server::replica

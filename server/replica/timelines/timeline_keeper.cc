@@ -18,29 +18,31 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr absl::Duration kApartReportedFor = absl::Minutes(1);
-constexpr absl::Duration kMeetingReportedFor = absl::Hours(24);
+constexpr absl::Duration kForkReportedFor = absl::Hours(24);
 constexpr size_t kMaxNotedMembers = 256;
-// More elections than a timeline can hold between a meeting and the stop of its last member.
+// More elections than a timeline can hold between a fork and the stop of its last member.
 constexpr uint64_t kRivalTermMargin = 10'000;
 
-// A standing is a tick old, and so may lack the term with which a restore has just begun.
-raft::Term LatestTermOf(const Standing& side) {
+// A timeline status is a tick old, and so may lack the term with which a restore has just begun.
+raft::Term LatestTermOf(const TimelineStatus& side) {
   constexpr raft::Term kMax{uint64_t{1} << 62};  // a peer may send anything
   const auto at_start = static_cast<uint64_t>(RevisionOfClock(side.timeline.began));
   return std::clamp(side.last_term, raft::Term(at_start), kMax);
 }
 
 // The handshake has a better message for a member that was just restored.
-bool HistoriesConflict(const Standing& own, const Standing& other) {
+bool HistoriesConflict(const TimelineStatus& own, const TimelineStatus& other) {
   if (IsRefounding(own, other)) return true;
   return own.cluster_id == other.cluster_id && !own.timeline.is_pending() &&
          !other.timeline.is_pending() && HaveForked(own, other);
 }
 
-HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& other) {
-  if (verdict != Verdict::kUndecided) {
-    return {.reason = verdict == Verdict::kOtherYields ? Refusal::kMustYield : Refusal::kPeerYields,
-            .standing = std::make_shared<const pintlepb::Standing>(ToProto(own))};
+HelloRefused RefusalFor(ForkDecision decision, const TimelineStatus& own,
+                        const TimelineStatus& other) {
+  if (decision != ForkDecision::kUndecided) {
+    return {.reason =
+                decision == ForkDecision::kOtherYields ? Refusal::kMustYield : Refusal::kPeerYields,
+            .timeline_status = std::make_shared<const pintlepb::TimelineStatus>(ToProto(own))};
   }
   const std::string both = absl::StrCat(own.member.name, " and ", other.member.name);
   if (IsRefounding(own, other))
@@ -76,9 +78,9 @@ absl::Duration TimelineKeeper::grace() const {
 }
 
 absl::Status TimelineKeeper::Start() {
-  const Standing saved = file_.Load();
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<Meeting> meeting,
-                          ReadMeeting(deps_.files, deps_.data_dir.path()));
+  const TimelineStatus saved = file_.Load();
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<Fork> fork,
+                          ReadFork(deps_.files, deps_.data_dir.path()));
   const base::MutexLock lock(mutex_);
   log_ = {.epochs = saved.epochs, .history = saved.history};
   noted_id_ = saved.timeline.id;
@@ -89,16 +91,16 @@ absl::Status TimelineKeeper::Start() {
   if (Id() != 0 || noted_id_ != 0) was_member_at_ = Now();
   // The first tick that saves comes only once the member is listed. If it were restarted with
   // another token before that, its data would claim the new token for the old cluster.
-  if (saved.member.id == 0) file_.Update(StandingLocked());
-  if (!meeting) return absl::OkStatus();
-  if (id_ != 0 && meeting->own.timeline.id != id_)  // it has been recovered since
-    return deps_.files.Remove(MeetingPath(deps_.data_dir.path()));
-  meeting_ = meeting;
-  if (meeting->is_apart()) NoteApart(meeting->other.timeline.id);
-  rival_ = meeting->own.rival;
-  round_ = meeting->own.round;
+  if (saved.member.id == 0) file_.Update(TimelineStatusLocked());
+  if (!fork) return absl::OkStatus();
+  if (id_ != 0 && fork->own.timeline.id != id_)  // it has been recovered since
+    return deps_.files.Remove(ForkPath(deps_.data_dir.path()));
+  fork_ = fork;
+  if (fork->is_apart()) NoteApart(fork->other.timeline.id);
+  rival_ = fork->own.rival;
+  round_ = fork->own.round;
   if (!HasYielded()) return absl::OkStatus();
-  return base::WithAdvice(absl::FailedPreconditionError(meeting->Text()), meeting->Advice());
+  return base::WithAdvice(absl::FailedPreconditionError(fork->Text()), fork->Advice());
 }
 
 // A member that joins replays earlier timelines, but is listed only in its own.
@@ -119,7 +121,7 @@ uint64_t TimelineKeeper::Id() const {
 void TimelineKeeper::Tick() {
   const base::MutexLock lock(mutex_);
   // Id() must be known before a repair empties the store.
-  if (Id() != 0 && !HasYielded()) file_.Update(StandingLocked());
+  if (Id() != 0 && !HasYielded()) file_.Update(TimelineStatusLocked());
   if (!deps_.lifecycle.InStep()) return;
   const absl::Time now = Now();
   if (now - last_served_ > ServingRun::kMaxPause) run_began_ = now;
@@ -151,33 +153,33 @@ void TimelineKeeper::ProposeStart() {
                                  [](const absl::StatusOr<Applied>&) {});
 }
 
-Standing TimelineKeeper::standing() const {
+TimelineStatus TimelineKeeper::timeline_status() const {
   const base::MutexLock lock(mutex_);
-  return StandingLocked();
+  return TimelineStatusLocked();
 }
 
-Standing TimelineKeeper::StandingLocked() const {
+TimelineStatus TimelineKeeper::TimelineStatusLocked() const {
   const MemberOptions& options = deps_.options;
   const std::shared_ptr<const Timeline> stored = deps_.cluster.timeline();
   const uint64_t id = Id();
-  Standing own{.cluster_id = options.cluster_id,
-               .member = {.id = options.member_id,
-                          .name = options.name,
-                          .peer_urls = options.peer_urls,
-                          .data_dir = deps_.data_dir.id()},
-               .timeline = stored->id == id ? *stored : Timeline{.id = id},
-               .is_complete = id != 0 && stored->id == id && !deps_.lifecycle.repairing(),
-               .revision = deps_.store.view()->revision(),
-               .is_alone = deps_.cluster.list()->members.size() == 1,
-               .in_step = deps_.lifecycle.InStep() && !HasYielded(),
-               .rival = rival_,
-               .round = round_,
-               .age = Now() - began_by_,
-               .apart = apart_,
-               .epochs = log_.epochs,
-               .history = log_.history,
-               .last_term = log_.last_term,
-               .refuted_term = log_.refuted_term};
+  TimelineStatus own{.cluster_id = options.cluster_id,
+                     .member = {.id = options.member_id,
+                                .name = options.name,
+                                .peer_urls = options.peer_urls,
+                                .data_dir = deps_.data_dir.id()},
+                     .timeline = stored->id == id ? *stored : Timeline{.id = id},
+                     .is_complete = id != 0 && stored->id == id && !deps_.lifecycle.repairing(),
+                     .revision = deps_.store.view()->revision(),
+                     .is_alone = deps_.cluster.list()->members.size() == 1,
+                     .in_step = deps_.lifecycle.InStep() && !HasYielded(),
+                     .rival = rival_,
+                     .round = round_,
+                     .age = Now() - began_by_,
+                     .apart = apart_,
+                     .epochs = log_.epochs,
+                     .history = log_.history,
+                     .last_term = log_.last_term,
+                     .refuted_term = log_.refuted_term};
   // The summary is a tick old, and has no epochs until a restored timeline has begun.
   if (own.is_complete && stored->kind == Timeline::Kind::kRestored && own.epochs.chain.empty()) {
     // Until the end of that batch, these are still the backup's.
@@ -202,9 +204,9 @@ Standing TimelineKeeper::StandingLocked() const {
   return own;
 }
 
-std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
+std::optional<HelloRefused> TimelineKeeper::Review(const TimelineStatus& other) {
   const base::MutexLock lock(mutex_);
-  const Standing own = StandingLocked();
+  const TimelineStatus own = TimelineStatusLocked();
   if (!AreRelated(own, other)) return std::nullopt;
   NoteOldest(other);
   if (own.timeline.id == 0 || other.timeline.id == 0) {
@@ -218,24 +220,25 @@ std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
     LearnFromPeer(other);
     return std::nullopt;
   }
-  const Verdict verdict = VerdictOn(own, other, /*has_dialed=*/true);
-  Follow(verdict, own, other);
-  return RefusalFor(verdict, verdict == Verdict::kApart ? StandingLocked() : own, other);
+  const ForkDecision decision = DecisionOn(own, other, /*has_dialed=*/true);
+  Follow(decision, own, other);
+  return RefusalFor(decision, decision == ForkDecision::kApart ? TimelineStatusLocked() : own,
+                    other);
 }
 
-bool TimelineKeeper::SharesHistory(const Standing& peer) {
+bool TimelineKeeper::SharesHistory(const TimelineStatus& peer) {
   const base::MutexLock lock(mutex_);
-  const Standing own = StandingLocked();
+  const TimelineStatus own = TimelineStatusLocked();
   NoteOldest(peer);
   if (HistoriesConflict(own, peer)) {
-    Follow(VerdictOn(own, peer, /*has_dialed=*/false), own, peer);
+    Follow(DecisionOn(own, peer, /*has_dialed=*/false), own, peer);
     return false;
   }
   if (own.timeline.id != 0 && own.timeline.id == peer.timeline.id) LearnFromPeer(peer);
   return true;
 }
 
-void TimelineKeeper::NoteOldest(const Standing& peer) {
+void TimelineKeeper::NoteOldest(const TimelineStatus& peer) {
   if (oldest_.size() == kMaxNotedMembers) oldest_.clear();  // each peer reports once a second
   const EpochChain& chain = peer.epochs.chain;
   oldest_[peer.member.id] = {chain.empty() ? 0 : chain.epochs.front().number,
@@ -252,19 +255,20 @@ bool TimelineKeeper::MayStop() {
   return false;
 }
 
-// Its standing does not show the conflict.
+// Its timeline status does not show the conflict.
 void TimelineKeeper::YieldToLeader(raft::MemberId leader) {
   const base::MutexLock lock(mutex_);
-  const Standing own = StandingLocked();
+  const TimelineStatus own = TimelineStatusLocked();
   if (own.in_step || own.timeline.id == 0 || HasYielded()) return;
-  Standing other{.member = {.id = leader.value(), .name = "the leader"}, .timeline = own.timeline};
+  TimelineStatus other{.member = {.id = leader.value(), .name = "the leader"},
+                       .timeline = own.timeline};
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   if (const ClusterMember* listed = list->Find(leader.value())) other.member = *listed;
-  Conclude(Meeting::Outcome::kYielded, own, other);
+  Conclude(Fork::Outcome::kYielded, own, other);
 }
 
 // A recovery keeps one member's ID. If that member has run here since, its data exists twice.
-bool TimelineKeeper::IsCopy(const Standing& other) const {
+bool TimelineKeeper::IsCopy(const TimelineStatus& other) const {
   const Timeline& timeline = other.timeline;
   if (timeline.kind != Timeline::Kind::kRecovered || !other.in_step || timeline.ancestors.empty() ||
       timeline.ancestors.front().id != id_)
@@ -276,9 +280,9 @@ bool TimelineKeeper::IsCopy(const Standing& other) const {
   return std::ranges::count(other.voters, deps_.options.member_id) > 0;
 }
 
-Verdict TimelineKeeper::VerdictOn(const Standing& own, const Standing& other,
-                                  bool has_dialed) const {
-  if (HasYielded()) return Verdict::kUndecided;
+ForkDecision TimelineKeeper::DecisionOn(const TimelineStatus& own, const TimelineStatus& other,
+                                        bool has_dialed) const {
+  if (HasYielded()) return ForkDecision::kUndecided;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   const ClusterMember* listed = list->Find(other.member.id);
   const std::vector<std::string>& urls = other.member.peer_urls;
@@ -291,34 +295,36 @@ Verdict TimelineKeeper::VerdictOn(const Standing& own, const Standing& other,
                 .other_is_copy = IsCopy(other)});
 }
 
-void TimelineKeeper::Follow(Verdict verdict, const Standing& own, const Standing& other) {
-  if (verdict == Verdict::kOwnYields) Conclude(Meeting::Outcome::kYielded, own, other);
+void TimelineKeeper::Follow(ForkDecision decision, const TimelineStatus& own,
+                            const TimelineStatus& other) {
+  if (decision == ForkDecision::kOwnYields) Conclude(Fork::Outcome::kYielded, own, other);
   // A member that has stopped can be recovered again, and then has a later term.
-  const bool is_new_rival = meeting_ && meeting_->other.timeline.id != other.timeline.id &&
-                            LatestTermOf(meeting_->other) < LatestTermOf(other);
-  if (verdict == Verdict::kOtherYields && stopped_.size() < kMaxNotedMembers &&
+  const bool is_new_rival = fork_ && fork_->other.timeline.id != other.timeline.id &&
+                            LatestTermOf(fork_->other) < LatestTermOf(other);
+  if (decision == ForkDecision::kOtherYields && stopped_.size() < kMaxNotedMembers &&
       (stopped_.insert(other.member.id).second || is_new_rival))
-    Conclude(Meeting::Outcome::kKeptServing, own, other);
-  if (verdict != Verdict::kApart) return;
+    Conclude(Fork::Outcome::kKeptServing, own, other);
+  if (decision != ForkDecision::kApart) return;
   NoteApart(other.timeline.id);
   const absl::Time now = Now();
   // When one of several has gone, the report must name another.
   if (std::ranges::any_of(met_apart_,
                           [now](const auto& met) { return now - met.second > kApartReportedFor; }))
     met_apart_.clear();
-  if (met_apart_.insert_or_assign(other.timeline.id, now).second || !meeting_ ||
-      (!meeting_->is_apart() && own.age - meeting_->own.age > kApartReportedFor))
-    Conclude(Meeting::Outcome::kKeptServing, StandingLocked(), other);
+  if (met_apart_.insert_or_assign(other.timeline.id, now).second || !fork_ ||
+      (!fork_->is_apart() && own.age - fork_->own.age > kApartReportedFor))
+    Conclude(Fork::Outcome::kKeptServing, TimelineStatusLocked(), other);
 }
 
 void TimelineKeeper::NoteApart(uint64_t timeline) {
   if (std::ranges::count(apart_, timeline) > 0) return;
-  if (apart_.size() >= Standing::kMaxApart) apart_.erase(apart_.begin());
+  if (apart_.size() >= TimelineStatus::kMaxApart) apart_.erase(apart_.begin());
   apart_.push_back(timeline);
 }
 
 // The other checks would stop such a member for good, although it may soon be part of a quorum.
-std::optional<HelloRefused> TimelineKeeper::ReviewWithoutTimeline(const Standing& other) const {
+std::optional<HelloRefused> TimelineKeeper::ReviewWithoutTimeline(
+    const TimelineStatus& other) const {
   const ClusterMember& peer = other.member;
   if (std::ranges::count(deps_.cluster.timeline()->dropped, peer.id, &ClusterMember::id) > 0)
     return HelloRefused{.text = "a recovery has dropped " + peer.name};
@@ -336,7 +342,7 @@ std::optional<HelloRefused> TimelineKeeper::ReviewWithoutTimeline(const Standing
 }
 
 // So that a run outlasts a rolling restart.
-void TimelineKeeper::LearnFromPeer(const Standing& peer) {
+void TimelineKeeper::LearnFromPeer(const TimelineStatus& peer) {
   if (peer.round > round_) {
     rival_ = peer.rival;
     round_ = peer.round;
@@ -345,7 +351,7 @@ void TimelineKeeper::LearnFromPeer(const Standing& peer) {
   began_by_ = std::min(began_by_, now - peer.age);
   for (const uint64_t timeline : peer.apart) {
     // Otherwise two full lists would displace each other's entries for ever.
-    if (apart_.size() < Standing::kMaxApart) NoteApart(timeline);
+    if (apart_.size() < TimelineStatus::kMaxApart) NoteApart(timeline);
   }
   if (deps_.cluster.list()->Find(peer.member.id) != nullptr) heard_[peer.member.id] = now;
   stopped_.erase(peer.member.id);  // its earlier disk has returned
@@ -357,7 +363,7 @@ void TimelineKeeper::LearnFromPeer(const Standing& peer) {
 
 void TimelineKeeper::Refused(const HelloRefused& refused) {
   const base::MutexLock lock(mutex_);
-  if (!refused.has_standing()) {
+  if (!refused.has_timeline_status()) {
     // No quorum follows a member that was really removed, or has lost its data.
     const bool is_about_membership =
         refused.reason == Refusal::kRemoved || refused.reason == Refusal::kOtherDataDir;
@@ -365,66 +371,67 @@ void TimelineKeeper::Refused(const HelloRefused& refused) {
       deps_.environment.host.MustStop(refused.reason, refused.text);
     return;
   }
-  Standing other;
-  if (!FromProto(*refused.standing, other) || HasYielded()) return;
-  const Standing own = StandingLocked();
+  TimelineStatus other;
+  if (!FromProto(*refused.timeline_status, other) || HasYielded()) return;
+  const TimelineStatus own = TimelineStatusLocked();
   if (own.timeline.id == other.timeline.id && !HistoriesConflict(own, other)) return;
   if (refused.reason == Refusal::kPeerYields)
-    return Follow(other.IsApartFrom(own) ? Verdict::kApart : Verdict::kOtherYields, own, other);
-  const Verdict verdict = VerdictOn(own, other, /*has_dialed=*/false);
-  if (verdict != Verdict::kOtherYields) Follow(verdict, own, other);
+    return Follow(other.IsApartFrom(own) ? ForkDecision::kApart : ForkDecision::kOtherYields, own,
+                  other);
+  const ForkDecision decision = DecisionOn(own, other, /*has_dialed=*/false);
+  if (decision != ForkDecision::kOtherYields) Follow(decision, own, other);
 }
 
-void TimelineKeeper::Conclude(Meeting::Outcome outcome, const Standing& own,
-                              const Standing& other) {
-  const bool yields = outcome == Meeting::Outcome::kYielded;
+void TimelineKeeper::Conclude(Fork::Outcome outcome, const TimelineStatus& own,
+                              const TimelineStatus& other) {
+  const bool yields = outcome == Fork::Outcome::kYielded;
   if (yields && !MayStop()) return;
-  meeting_ = Meeting{outcome, deps_.environment.clock.WallTime(), own, other};
-  const std::string message = absl::StrCat(meeting_->Text(), ". ", meeting_->Advice());
+  fork_ = Fork{outcome, deps_.environment.clock.WallTime(), own, other};
+  const std::string message = absl::StrCat(fork_->Text(), ". ", fork_->Advice());
   // Without the file, the timelines meet again after a restart.
-  const absl::Status written = WriteMeeting(deps_.files, deps_.data_dir.path(), *meeting_);
+  const absl::Status written = WriteFork(deps_.files, deps_.data_dir.path(), *fork_);
   if (!written.ok()) base::LogError("cannot record that timelines met: {}", written.ToString());
   if (yields) return deps_.environment.host.MustStop(Refusal::kMustYield, message);
   base::LogWarning("{}", message);
 }
 
 bool TimelineKeeper::HasYielded() const {
-  return meeting_ && meeting_->outcome == Meeting::Outcome::kYielded;
+  return fork_ && fork_->outcome == Fork::Outcome::kYielded;
 }
 
 raft::Term TimelineKeeper::TermAboveRival(raft::Term own) const {
   const base::MutexLock lock(mutex_);
-  if (!meeting_ || HasYielded() || meeting_->is_apart() || meeting_->is_fork() ||
-      meeting_->own.cluster_id != meeting_->other.cluster_id)
+  if (!fork_ || HasYielded() || fork_->is_apart() || fork_->reuses_revisions() ||
+      fork_->own.cluster_id != fork_->other.cluster_id)
     return {};
-  raft::Term rival = LatestTermOf(meeting_->other);
+  raft::Term rival = LatestTermOf(fork_->other);
   // When this side yielded, the other one raised its term in the same way.
-  if (meeting_->outcome == Meeting::Outcome::kResumed)
-    rival = std::max(rival, LatestTermOf(meeting_->own) + kRivalTermMargin);
+  if (fork_->outcome == Fork::Outcome::kResumed)
+    rival = std::max(rival, LatestTermOf(fork_->own) + kRivalTermMargin);
   return own <= rival ? rival + kRivalTermMargin : raft::Term{};
 }
 
-std::optional<Meeting> TimelineKeeper::open_meeting() const {
+std::optional<Fork> TimelineKeeper::open_fork() const {
   const base::MutexLock lock(mutex_);
-  if (!meeting_ || meeting_->outcome != Meeting::Outcome::kKeptServing) return std::nullopt;
-  if (meeting_->is_apart()) {
-    const auto met = met_apart_.find(meeting_->other.timeline.id);
-    return met != met_apart_.end() && Now() - met->second <= kApartReportedFor ? meeting_
+  if (!fork_ || fork_->outcome != Fork::Outcome::kKeptServing) return std::nullopt;
+  if (fork_->is_apart()) {
+    const auto met = met_apart_.find(fork_->other.timeline.id);
+    return met != met_apart_.end() && Now() - met->second <= kApartReportedFor ? fork_
                                                                                : std::nullopt;
   }
-  if (Now() - began_by_ - meeting_->own.age > kMeetingReportedFor) return std::nullopt;
-  const ClusterMember& stopped = meeting_->other.member;
+  if (Now() - began_by_ - fork_->own.age > kForkReportedFor) return std::nullopt;
+  const ClusterMember& stopped = fork_->other.member;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   const bool has_rejoined = std::ranges::any_of(list->members, [&](const ClusterMember& each) {
     return each.name == stopped.name && each.data_dir != storage::DataDirId{} &&
            each.data_dir != stopped.data_dir;
   });
   const bool was_removed_since =
-      std::ranges::count(meeting_->own.voters, stopped.id) > 0 && list->WasRemoved(stopped.id);
+      std::ranges::count(fork_->own.voters, stopped.id) > 0 && list->WasRemoved(stopped.id);
   if (has_rejoined || was_removed_since) return std::nullopt;
-  Meeting meeting = *meeting_;
-  meeting.NoteRunning(StandingLocked());
-  return meeting;
+  Fork fork = *fork_;
+  fork.NoteRunning(TimelineStatusLocked());
+  return fork;
 }
 
 }  // namespace pintle::server::replica

@@ -2,7 +2,7 @@
 // timelines and histories. When it meets one, it records the outcome, and stops the member if it
 // has to yield.
 //
-// Threads: any. A meeting writes one small file, on the transport's thread.
+// Threads: any. A fork writes one small file, on the transport's thread.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposer.h"
 #include "server/replica/peers/peer_transport.h"
-#include "server/replica/timelines/meeting.h"
-#include "server/replica/timelines/standing_file.h"
+#include "server/replica/timelines/fork.h"
+#include "server/replica/timelines/timeline_status_file.h"
 
 namespace pintle::server::replica {
 
@@ -46,13 +46,14 @@ class TimelineKeeper {
   // For the leader of a restored cluster, until the timeline has begun. The main loop.
   void ProposeStart();
 
-  Standing standing() const;
+  TimelineStatus timeline_status() const;
   // Of what the store holds now.
   std::vector<Timeline::Ancestor> stored_lineage() const {
     return deps_.cluster.timeline()->LineageAt(deps_.store.view()->revision());
   }
-  // With the standing of a member that connects. nullopt: the timelines are no reason to refuse it.
-  std::optional<HelloRefused> Review(const Standing& other);
+  // With the timeline status of a member that connects. nullopt: the timelines are no reason to
+  // refuse it.
+  std::optional<HelloRefused> Review(const TimelineStatus& other);
   // A peer has refused this member for good. Stops it, unless that peer may be a copy.
   void Refused(const HelloRefused& refused);
 
@@ -67,38 +68,38 @@ class TimelineKeeper {
   void SetLog(const LogSummary& log);
   // This member's history ends before the oldest part that the peer remembers.
   bool IsFarBehind(raft::MemberId peer) const;
-  // With the standing of a connected peer.
-  bool SharesHistory(const Standing& peer);
+  // With the timeline status of a connected peer.
+  bool SharesHistory(const TimelineStatus& peer);
   // That leader keeps a quorum, although its log conflicts with this member's history.
   void YieldToLeader(raft::MemberId leader);
   absl::Duration grace() const;  // as in Circumstances
 
   // The other side serves too, or has stopped and its member has not rejoined yet.
-  std::optional<Meeting> open_meeting() const;
+  std::optional<Fork> open_fork() const;
   // Clients may have seen the terms of a timeline that has yielded to this one. Returns a term
   // above those, or 0 if `own` already is.
   raft::Term TermAboveRival(raft::Term own) const;
 
  private:
   uint64_t Id() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: not known yet
-  Standing StandingLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void LearnFromPeer(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  std::optional<HelloRefused> ReviewWithoutTimeline(const Standing& other) const;
-  bool IsCopy(const Standing& other) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  Verdict VerdictOn(const Standing& own, const Standing& other, bool has_dialed) const
+  TimelineStatus TimelineStatusLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void LearnFromPeer(const TimelineStatus& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::optional<HelloRefused> ReviewWithoutTimeline(const TimelineStatus& other) const;
+  bool IsCopy(const TimelineStatus& other) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  ForkDecision DecisionOn(const TimelineStatus& own, const TimelineStatus& other,
+                          bool has_dialed) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Follow(ForkDecision decision, const TimelineStatus& own, const TimelineStatus& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Follow(Verdict verdict, const Standing& own, const Standing& other)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteOldest(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteOldest(const TimelineStatus& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayStop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteApart(uint64_t timeline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Conclude(Meeting::Outcome outcome, const Standing& own, const Standing& other)
+  void Conclude(Fork::Outcome outcome, const TimelineStatus& own, const TimelineStatus& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasYielded() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Time Now() const { return deps_.environment.clock.Now(); }
 
   const Dependencies deps_;
-  StandingFile file_;
+  TimelineStatusFile file_;
   absl::Time next_proposal_ = absl::InfinitePast();
 
   mutable base::Mutex mutex_;
@@ -110,7 +111,7 @@ class TimelineKeeper {
   mutable uint64_t noted_id_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable absl::Time began_by_ ABSL_GUARDED_BY(mutex_);
   mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
-  std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for Standing::data_age
+  std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for TimelineStatus::data_age
   LogSummary log_ ABSL_GUARDED_BY(mutex_);
   // By peer: the number of its oldest epoch, and its oldest term.
   std::map<uint64_t, std::pair<uint64_t, raft::Term>> oldest_ ABSL_GUARDED_BY(mutex_);
@@ -123,7 +124,7 @@ class TimelineKeeper {
   uint64_t rival_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t round_ ABSL_GUARDED_BY(mutex_) = 0;
   std::set<uint64_t> stopped_ ABSL_GUARDED_BY(mutex_);  // members that were told to yield
-  std::optional<Meeting> meeting_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Fork> fork_ ABSL_GUARDED_BY(mutex_);
   std::map<uint64_t, absl::Time> met_apart_ ABSL_GUARDED_BY(mutex_);  // lately, by timeline
 };
 

@@ -35,11 +35,11 @@ void PeerDispatcher::OnRequest(const pintlepb::PeerRequest& request, Respond res
     case pintlepb::PeerRequest::kCheckNotice:
       if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(request.check_notice());
       return respond(response);
-    case pintlepb::PeerRequest::kStanding: {
-      Standing other;
-      if (!FromProto(request.standing(), other)) return;
+    case pintlepb::PeerRequest::kTimelineStatus: {
+      TimelineStatus other;
+      if (!FromProto(request.timeline_status(), other)) return;
       deps_.history_guard.Compare(other);
-      *response.mutable_standing() = OwnStanding();
+      *response.mutable_timeline_status() = OwnTimelineStatus();
       return respond(response);
     }
     case pintlepb::PeerRequest::kActivity:
@@ -97,7 +97,7 @@ MemberListResponse PeerDispatcher::OnMemberListRequest() {
   const raft::Index applied = deps_.apply_progress.applied_index();
   if (!deps_.cluster.recorded()) return {.has_no_data = deps_.lifecycle.is_blank_founder()};
   return {.facts = JoinFacts{deps_.options.cluster_id, applied, *deps_.cluster.list()},
-          .token = deps_.timelines.standing().token};
+          .token = deps_.timelines.timeline_status().token};
 }
 
 std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
@@ -106,11 +106,15 @@ std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
 
 void PeerDispatcher::OnRefused(const HelloRefused& refused) { deps_.timelines.Refused(refused); }
 
-pintlepb::Standing PeerDispatcher::OwnStanding() { return ToProto(deps_.timelines.standing()); }
+pintlepb::TimelineStatus PeerDispatcher::OwnTimelineStatus() {
+  return ToProto(deps_.timelines.timeline_status());
+}
 
-std::optional<HelloRefused> PeerDispatcher::OnStanding(const pintlepb::Standing& standing) {
-  Standing other;
-  if (!FromProto(standing, other)) return HelloRefused{.text = "the hello has no valid standing"};
+std::optional<HelloRefused> PeerDispatcher::OnTimelineStatus(
+    const pintlepb::TimelineStatus& timeline_status) {
+  TimelineStatus other;
+  if (!FromProto(timeline_status, other))
+    return HelloRefused{.text = "the hello has no valid standing"};
   return deps_.timelines.Review(other);
 }
 

@@ -49,8 +49,9 @@ class PeerDispatcher final : public PeerHandler {
   MemberListResponse OnMemberListRequest() override;
   std::optional<PeerPage> OnPage(std::string_view path) override;
   void OnRefused(const HelloRefused& refused) override;
-  pintlepb::Standing OwnStanding() override;
-  std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) override;
+  pintlepb::TimelineStatus OwnTimelineStatus() override;
+  std::optional<HelloRefused> OnTimelineStatus(
+      const pintlepb::TimelineStatus& timeline_status) override;
 
  private:
   void OnLeaseRequest(const pintlepb::PeerRequest& request, Respond respond);

@@ -150,8 +150,8 @@ TEST(Findings, NameTheSurvivorWithTheNewestLog) {
   EXPECT_THAT(FindingsText(survey), HasSubstr("recover` on m5"));
   DetailsOf(survey, 4).is_repairing = true;
   EXPECT_THAT(FindingsText(survey), HasSubstr("recover` on m4"));
-  DetailsOf(survey, 4).standing.timeline.kind = replica::Timeline::Kind::kRestored;
-  DetailsOf(survey, 4).standing.member.name = "own";
+  DetailsOf(survey, 4).timeline_status.timeline.kind = replica::Timeline::Kind::kRestored;
+  DetailsOf(survey, 4).timeline_status.member.name = "own";
   survey.members[0].is_displaced = true;
   EXPECT_THAT(FindingsText(survey), HasSubstr("`pintle member replace own`"));
   EXPECT_THAT(FindingsText(survey), Not(HasSubstr("recover")));
@@ -318,8 +318,8 @@ TEST(Findings, CompareWhatTheMembersHaveRestored) {
   Survey survey = HealthyCluster(2);
   for (size_t i = 0; i < 2; ++i) {
     FactsOf(survey, i).has_leader = FactsOf(survey, i).is_leader = false;
-    DetailsOf(survey, i).standing.timeline.kind = replica::Timeline::Kind::kRestored;
-    DetailsOf(survey, i).standing.member.name = survey.members[i].member.name;
+    DetailsOf(survey, i).timeline_status.timeline.kind = replica::Timeline::Kind::kRestored;
+    DetailsOf(survey, i).timeline_status.member.name = survey.members[i].member.name;
     DetailsOf(survey, i).restored = {.revision = 7, .hash = 1};
   }
   const std::vector<Finding> same = health::Diagnose(survey);
@@ -348,18 +348,17 @@ TEST(Findings, CallADiskSlowUnlessThatMembersDiskHangs) {
 
 TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   Survey survey = HealthyCluster(1);
-  DetailsOf(survey, 0) = {
-      .meeting = health::Warning(health::kinds::kTimelinesMet, "text", "advice"),
-      .stopped_member = UINT64_MAX,
-      .settings = {{"a", "b"}},
-      .encryption = health::KeyIds{{"secrets", {"k"}}},
-      .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
-      .links = {{1, ""}, {UINT64_MAX, "refused"}},
-      .restored = {7, UINT64_MAX},
-      .feature_level = 6,
-      .supported_level = 7,
-      .backup_age = absl::Hours(1),
-      .free_bytes = 5};
+  DetailsOf(survey, 0) = {.fork = health::Warning(health::kinds::kTimelinesMet, "text", "advice"),
+                          .stopped_member = UINT64_MAX,
+                          .settings = {{"a", "b"}},
+                          .encryption = health::KeyIds{{"secrets", {"k"}}},
+                          .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
+                          .links = {{1, ""}, {UINT64_MAX, "refused"}},
+                          .restored = {7, UINT64_MAX},
+                          .feature_level = 6,
+                          .supported_level = 7,
+                          .backup_age = absl::Hours(1),
+                          .free_bytes = 5};
   const std::string json = FactsJson(FactsOf(survey, 0));
   EXPECT_EQ(FactsJson(health::ParseFacts(json).value_or(health::MemberFacts())), json);
   for (const char* text : {"[]", R"({"applied": "x"})", R"({"details": {"meeting": 1}})"})

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/replica/membership/member_ids.h"
-#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/fork.h"
 #include "server/replica/timelines/refounding.h"
 
 namespace pintle::server::replica {
@@ -94,48 +94,50 @@ TEST(DecideFounding, TakesAClusterOfAnEarlierTokenForNoData) {
   EXPECT_FALSE(decide(100, kDefaultToken, 1)) << "member 1 has got its ID from this token";
 }
 
-Standing StandingIn(const MemberList& list, uint64_t id, bool in_step,
-                    uint64_t cluster_id = kFoundedCluster) {
-  Standing standing{.cluster_id = cluster_id,
-                    .member = *list.Find(id),
-                    .timeline = FirstTimeline(cluster_id),
-                    .is_complete = true,
-                    .in_step = in_step,
-                    .is_settled = true,
-                    .listed = SummaryOf(list, {1, 2, 3})};
-  standing.member.name = absl::StrCat("m", id % 10);
-  for (const ClusterMember& member : list.members) standing.voters.push_back(member.id);
-  Standing decoded;
-  EXPECT_TRUE(DecodeStanding(EncodeStanding(standing), decoded));
+TimelineStatus TimelineStatusIn(const MemberList& list, uint64_t id, bool in_step,
+                                uint64_t cluster_id = kFoundedCluster) {
+  TimelineStatus timeline_status{.cluster_id = cluster_id,
+                                 .member = *list.Find(id),
+                                 .timeline = FirstTimeline(cluster_id),
+                                 .is_complete = true,
+                                 .in_step = in_step,
+                                 .is_settled = true,
+                                 .listed = SummaryOf(list, {1, 2, 3})};
+  timeline_status.member.name = absl::StrCat("m", id % 10);
+  for (const ClusterMember& member : list.members) timeline_status.voters.push_back(member.id);
+  TimelineStatus decoded;
+  EXPECT_TRUE(DecodeTimelineStatus(EncodeTimelineStatus(timeline_status), decoded));
   return decoded;
 }
 
 // Members 1 and 2 have founded it on empty disks.
-Standing Refounded() { return StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true); }
+TimelineStatus Refounded() {
+  return TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true);
+}
 
 TEST(Refounding, StopsTheNewClusterWhateverTheOlderOneHasBeenThrough) {
   const MemberList original = ListWith({{1, 11}, {2, 12}, {3, 13}});
-  Standing restored = StandingIn(original, 3, false);
+  TimelineStatus restored = TimelineStatusIn(original, 3, false);
   restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
-  Standing previous_release = StandingIn(original, 3, false);
+  TimelineStatus previous_release = TimelineStatusIn(original, 3, false);
   previous_release.listed.clear();
   previous_release.history.marks[raft::Term(1)] = 1;
-  Standing fresh = Refounded();
+  TimelineStatus fresh = Refounded();
   fresh.history.marks[raft::Term(1)] = 2;
-  for (const Standing& older :
-       {StandingIn(original, 3, false), restored, previous_release,
-        StandingIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false),  // all were replaced
-        StandingIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8)}) {
+  for (const TimelineStatus& older :
+       {TimelineStatusIn(original, 3, false), restored, previous_release,
+        TimelineStatusIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false),  // all were replaced
+        TimelineStatusIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8)}) {
     ASSERT_TRUE(AreRelated(fresh, older));
-    EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
-    EXPECT_EQ(Judge(older, fresh, {}), Verdict::kOtherYields);
+    EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
+    EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kOtherYields);
   }
 }
 
 TEST(Refounding, IsMeantWithANewToken) {
   const MemberList list = ListWith({{11, 11}, {12, 12}, {13, 13}});
-  Standing older = StandingIn(list, 13, false, /*cluster_id=*/8);
-  Standing fresh = Refounded();
+  TimelineStatus older = TimelineStatusIn(list, 13, false, /*cluster_id=*/8);
+  TimelineStatus fresh = Refounded();
   const auto is_refounding = [&](uint64_t fresh_token, uint64_t older_token) {
     fresh.token = fresh_token;
     older.token = older_token;
@@ -148,14 +150,14 @@ TEST(Refounding, IsMeantWithANewToken) {
   EXPECT_TRUE(is_refounding(100, kUnknownToken));
   older.listed = SummaryOf(list, {11, 12, 13});
   EXPECT_FALSE(is_refounding(100, kUnknownToken)) << "its settings give other IDs";
-  older = StandingIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8);
+  older = TimelineStatusIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8);
   EXPECT_TRUE(is_refounding(100, kDefaultToken)) << "member 13 has joined without the token";
 }
 
 // Member 13 had joined. Its settings give it the ID 3.
 TEST(RestoredMember, TakesThePlaceOfTheMemberAtItsAddress) {
-  Standing old = StandingIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 1, true);
-  Standing restored = StandingIn(ListWith({{3, 23}}), 3, true, /*cluster_id=*/8);
+  TimelineStatus old = TimelineStatusIn(ListWith({{1, 11}, {12, 12}, {13, 13}}), 1, true);
+  TimelineStatus restored = TimelineStatusIn(ListWith({{3, 23}}), 3, true, /*cluster_id=*/8);
   restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
   restored.is_alone = true;
   restored.age = absl::Minutes(1);
@@ -168,89 +170,93 @@ TEST(RestoredMember, TakesThePlaceOfTheMemberAtItsAddress) {
   ASSERT_TRUE(AreRelated(old, restored) && AreRelated(restored, old));
 
   old.run = ServingRun{.length = absl::Seconds(1)};
-  EXPECT_EQ(Judge(old, restored, {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(old, restored, {}), ForkDecision::kOwnYields);
   old.run->length = absl::Hours(1);
-  EXPECT_EQ(Judge(restored, old, {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(restored, old, {}), ForkDecision::kOwnYields);
   old.voters = {1, 13};
-  EXPECT_EQ(Judge(restored, old, {}), Verdict::kApart) << "the old side has no majority left";
+  EXPECT_EQ(Judge(restored, old, {}), ForkDecision::kApart) << "the old side has no majority left";
 
   restored.token = 100;
   EXPECT_FALSE(AreRelated(old, restored));
 }
 
 TEST(Refounding, StopsALoneFounderWhoseEarlierClusterHasGrown) {
-  const Standing older = StandingIn(ListWith({{1, 11}, {14, 14}}), 14, false);
-  EXPECT_EQ(Judge(StandingIn(ListWith({{1, 21}}), 1, true), older, {}), Verdict::kOwnYields);
+  const TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {14, 14}}), 14, false);
+  EXPECT_EQ(Judge(TimelineStatusIn(ListWith({{1, 21}}), 1, true), older, {}),
+            ForkDecision::kOwnYields);
 }
 
 TEST(Refounding, NeverStopsTheOlderData) {
-  Standing lone = StandingIn(ListWith({{1, 11}}), 1, true);
-  Standing grown = StandingIn(ListWith({{1, 21}, {14, 14}}), 14, false);
-  Standing pair = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 0}}), 1, true);
-  Standing complete = StandingIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 3, false);
+  TimelineStatus lone = TimelineStatusIn(ListWith({{1, 11}}), 1, true);
+  TimelineStatus grown = TimelineStatusIn(ListWith({{1, 21}, {14, 14}}), 14, false);
+  TimelineStatus pair = TimelineStatusIn(ListWith({{1, 11}, {2, 12}, {3, 0}}), 1, true);
+  TimelineStatus complete = TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 3, false);
   for (auto [older, newer] : {std::pair(lone, grown), std::pair(pair, complete)}) {
     older.data_age = absl::Hours(1);
     newer.data_age = absl::Minutes(1);
-    EXPECT_EQ(Judge(older, newer, {}), Verdict::kUndecided);
-    EXPECT_EQ(Judge(newer, older, {}), Verdict::kUndecided);
+    EXPECT_EQ(Judge(older, newer, {}), ForkDecision::kUndecided);
+    EXPECT_EQ(Judge(newer, older, {}), ForkDecision::kUndecided);
   }
 }
 
 TEST(Refounding, LetsNoLeftoverMemberStopAClusterOfAllInitialMembers) {
-  const Standing leftover = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}, {14, 14}}), 14, false);
-  EXPECT_FALSE(IsRefounding(StandingIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 1, true), leftover));
+  const TimelineStatus leftover =
+      TimelineStatusIn(ListWith({{1, 11}, {2, 12}, {3, 13}, {14, 14}}), 14, false);
+  EXPECT_FALSE(
+      IsRefounding(TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 1, true), leftover));
 }
 
 TEST(Refounding, IsNotSeenWithinOneClusterOrBetweenStrangers) {
-  const Standing serving = Refounded();
-  const std::vector<Standing> others = {
-      StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 3, false),  // it is about to join
-      StandingIn(ListWith({{1, 0}, {2, 0}, {3, 0}}), 3, false),    // and far behind
-      StandingIn(ListWith({{13, 13}, {14, 14}}), 13, true, /*cluster_id=*/8)};
-  for (const Standing& other : others) EXPECT_FALSE(IsRefounding(serving, other));
+  const TimelineStatus serving = Refounded();
+  const std::vector<TimelineStatus> others = {
+      TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 3, false),  // it is about to join
+      TimelineStatusIn(ListWith({{1, 0}, {2, 0}, {3, 0}}), 3, false),    // and far behind
+      TimelineStatusIn(ListWith({{13, 13}, {14, 14}}), 13, true, /*cluster_id=*/8)};
+  for (const TimelineStatus& other : others) EXPECT_FALSE(IsRefounding(serving, other));
 
-  const Standing older = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
-  Standing restored = serving;
+  const TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
+  TimelineStatus restored = serving;
   restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
   EXPECT_FALSE(IsRefounding(restored, older));
-  Standing migrated = serving;
+  TimelineStatus migrated = serving;
   migrated.listed = SummaryOf(ListWith({{1, 21}, {2, 22}, {3, 0}}), {});
   EXPECT_FALSE(IsRefounding(migrated, older));
-  const Standing with_added = StandingIn(ListWith({{1, 21}, {2, 22}, {13, 0}}), 1, true);
+  const TimelineStatus with_added =
+      TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {13, 0}}), 1, true);
   EXPECT_FALSE(IsRefounding(with_added, older)) << "member 13 is no initial member";
 }
 
 TEST(Refounding, NeverStopsAMemberWithoutAQuorumIfEachSideLacksAMember) {
-  Standing older = StandingIn(ListWith({{1, 11}, {2, 0}, {3, 13}}), 3, false);
-  Standing fresh = StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true);
+  TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {2, 0}, {3, 13}}), 3, false);
+  TimelineStatus fresh = TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true);
   older.age = absl::Hours(1);
-  EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
   fresh.age = absl::Hours(2);
-  EXPECT_EQ(Judge(fresh, older, {}), Verdict::kUndecided);
-  EXPECT_EQ(Judge(older, fresh, {}), Verdict::kUndecided);
+  EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kUndecided);
+  EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kUndecided);
 
   // The timeline's age lacks the time during which the older member was down.
   fresh.data_age = absl::Hours(2);
   older.in_step = true;
   for (const auto data_age : {std::optional(absl::Hours(3)), std::optional<absl::Duration>()}) {
     older.data_age = data_age;
-    EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
-    EXPECT_EQ(Judge(older, fresh, {}), Verdict::kOtherYields);
+    EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
+    EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kOtherYields);
   }
 }
 
 TEST(Refounding, FollowsTheOperatorsLatestChoice) {
-  const Standing older = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
-  const Meeting stopped{Meeting::Outcome::kYielded, absl::UnixEpoch(), Refounded(), older};
+  const TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
+  const Fork stopped{Fork::Outcome::kYielded, absl::UnixEpoch(), Refounded(), older};
   EXPECT_THAT(stopped.Text(), testing::HasSubstr("but m3 has older data"));
   ASSERT_TRUE(stopped.CanResume());
-  const Standing chosen = Resumed(stopped).own;
-  EXPECT_EQ(Judge(chosen, older, {}), Verdict::kOtherYields);
-  EXPECT_EQ(Judge(older, chosen, {}), Verdict::kOwnYields);
+  const TimelineStatus chosen = Resumed(stopped).own;
+  EXPECT_EQ(Judge(chosen, older, {}), ForkDecision::kOtherYields);
+  EXPECT_EQ(Judge(older, chosen, {}), ForkDecision::kOwnYields);
 
-  const Meeting overruled{Meeting::Outcome::kYielded, absl::UnixEpoch(), older, chosen};
+  const Fork overruled{Fork::Outcome::kYielded, absl::UnixEpoch(), older, chosen};
   EXPECT_THAT(overruled.Text(), testing::HasSubstr("has chosen that of m1"));
-  EXPECT_EQ(Judge(chosen, Resumed(overruled).own, {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(chosen, Resumed(overruled).own, {}), ForkDecision::kOwnYields);
 }
 
 }  // namespace

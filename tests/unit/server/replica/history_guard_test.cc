@@ -81,12 +81,12 @@ TEST_F(HistoryGuardTest, YieldsToALeaderWithAShorterLogOnlyIfThatKeepsItsQuorum)
 }
 
 TEST_F(HistoryGuardTest, ALeaderThatItRejectsHasForkedEvenIfThatCommitsNothing) {
-  Standing leader = cluster_.member(leader_).whole().timelines().standing();
+  TimelineStatus leader = cluster_.member(leader_).whole().timelines().timeline_status();
   leader.last_term = last().term + 1;
-  EXPECT_FALSE(HaveForked(follower().whole().timelines().standing(), leader));
+  EXPECT_FALSE(HaveForked(follower().whole().timelines().timeline_status(), leader));
   EXPECT_FALSE(Takes(leader.last_term, ShorterLog()));
   follower().Tick();
-  EXPECT_TRUE(HaveForked(follower().whole().timelines().standing(), leader));
+  EXPECT_TRUE(HaveForked(follower().whole().timelines().timeline_status(), leader));
 }
 
 TEST_F(HistoryGuardTest, TheHashesOfAnotherHistoryStartNoRepair) {

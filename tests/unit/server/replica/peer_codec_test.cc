@@ -12,7 +12,7 @@
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/peers/raft_codec.h"
 #include "server/replica/previous_release/peer_protocol.h"
-#include "server/replica/timelines/standing.h"
+#include "server/replica/timelines/timeline_status.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -36,7 +36,7 @@ constexpr char kSampleHello[] =
     "00000000000001000000000000006a08bcd7fd85b5cacad5840110f5f5fff2d987afe90e1a026d32221668747470"
     "3a2f2f3132372e302e302e313a323331333728fddce2c0a7fc9bb0c801308ca587b0d7e38fbdde013a0228014020"
     "480150f5f5fff2d987afe90e50ff8688aee1bbe69be30178138a0101008a35c2dd329466a100";
-constexpr char kSampleStanding[] =
+constexpr char kSampleTimelineStatus[] =
     "08bcd7fd85b5cacad5840110f5f5fff2d987afe90e1a026d322216687474703a2f2f3132372e302e302e313a3233"
     "31333728fddce2c0a7fc9bb0c801308ca587b0d7e38fbdde013a0d08bcd7fd85b5cacad584012801403d480150f5"
     "f5fff2d987afe90e50ff8688aee1bbe69be30158ce08606678ea078a01090101010401d0b3e3be";
@@ -100,7 +100,7 @@ TEST(PeerProtocol2, TranslatesTheHandshake) {
   EXPECT_EQ(hello.self.feature_level, 5U);
   EXPECT_EQ(hello.self.peer_urls, std::vector<std::string>{"http://127.0.0.1:23137"});
   EXPECT_EQ(hello.self.restored, kNotRestored);
-  EXPECT_EQ(hello.standing->name(), "m2");
+  EXPECT_EQ(hello.timeline_status->name(), "m2");
   EXPECT_EQ(EncodeHello(hello), MakeFrame(kOldHello, Unhex(kSampleHello)));
 
   const std::string body =
@@ -121,7 +121,7 @@ TEST(PeerProtocol2, TranslatesRefusals) {
     return refused;
   };
   EXPECT_EQ(decoded("\1removed").reason, Refusal::kRemoved);
-  EXPECT_EQ(decoded("\3" + Unhex(kSampleStanding)).standing->member(), kSampleMember);
+  EXPECT_EQ(decoded("\3" + Unhex(kSampleTimelineStatus)).timeline_status->member(), kSampleMember);
   EXPECT_EQ(decoded("\5http://a:1 is the peer URL of member 2").listed_url, "http://a:1");
 }
 
@@ -133,9 +133,9 @@ TEST(PeerProtocol2, TakesRelease110ForVersionOne) {
   ASSERT_TRUE(DecodeHelloOk(
       {kOldHelloOk, Unhex("020000002b1a4501513ea1be34f9821c8c866076d762a69b731f32a6")}, accepted));
   EXPECT_EQ(accepted.version, 1U);
-  const std::string verdict = "\3" + hello.standing->SerializeAsString();
+  const std::string decision = "\3" + hello.timeline_status->SerializeAsString();
   HelloRefused refused;
-  EXPECT_FALSE(DecodeHelloRefused({kOldRefusal, verdict}, refused)) << "it must not be obeyed";
+  EXPECT_FALSE(DecodeHelloRefused({kOldRefusal, decision}, refused)) << "it must not be obeyed";
 }
 
 TEST(PeerProtocol2, TranslatesLeases) {
@@ -177,16 +177,17 @@ TEST(PeerProtocol2, TurnsAReportsMarksIntoFields) {
 }
 
 // The files `standing` and `meeting` hold the same bytes.
-TEST(PeerProtocol2, HasTheSameStanding) {
-  const PeerRequest request = SampleQuestion(std::string("0373") + kSampleStanding);
-  Standing standing;
-  ASSERT_TRUE(FromProto(SampleAnswer(request, kSampleStanding).standing(), standing));
-  EXPECT_EQ(standing.timeline.id, kSampleCluster);
-  EXPECT_TRUE(standing.is_complete && standing.in_step && !standing.is_alone);
-  EXPECT_EQ(standing.voters.size(), 2U);
-  EXPECT_EQ(standing.age, absl::Milliseconds(1002));
-  EXPECT_EQ(standing.history.last().index, raft::Index(5));
-  EXPECT_EQ(StandingLine(standing), kSampleStanding);
+TEST(PeerProtocol2, HasTheSameTimelineStatus) {
+  const PeerRequest request = SampleQuestion(std::string("0373") + kSampleTimelineStatus);
+  TimelineStatus timeline_status;
+  ASSERT_TRUE(
+      FromProto(SampleAnswer(request, kSampleTimelineStatus).timeline_status(), timeline_status));
+  EXPECT_EQ(timeline_status.timeline.id, kSampleCluster);
+  EXPECT_TRUE(timeline_status.is_complete && timeline_status.in_step && !timeline_status.is_alone);
+  EXPECT_EQ(timeline_status.voters.size(), 2U);
+  EXPECT_EQ(timeline_status.age, absl::Milliseconds(1002));
+  EXPECT_EQ(timeline_status.history.last().index, raft::Index(5));
+  EXPECT_EQ(TimelineStatusLine(timeline_status), kSampleTimelineStatus);
 }
 
 TEST(PeerProtocol2, TranslatesActivityAndRecords) {
@@ -285,7 +286,7 @@ TEST(PeerCodec, OnlyTheLastRecordOfAPageMayBeLarge) {
   check(true, message);
   for (int i = 0; i < 100'000; ++i) page.add_records();
   check(false, message);
-  message.mutable_request()->mutable_standing()->set_name(std::string(kLargeBytes, 'x'));
+  message.mutable_request()->mutable_timeline_status()->set_name(std::string(kLargeBytes, 'x'));
   check(false, message);
 }
 

@@ -81,7 +81,7 @@ class TestTransport final : public PeerHandler {
   void OnRequest(const pintlepb::PeerRequest& request, Respond respond) override {
     const std::lock_guard lock(mutex_);
     pintlepb::PeerResponse response;
-    response.mutable_standing()->set_name("you asked: " + request.standing().name());
+    response.mutable_timeline_status()->set_name("you asked: " + request.timeline_status().name());
     if (!mute_) respond(response);
   }
   MemberListResponse OnMemberListRequest() override { return {.has_no_data = true}; }
@@ -92,8 +92,8 @@ class TestTransport final : public PeerHandler {
   void OnRefused(const HelloRefused& refused) override {
     Note([&] { refusals_.emplace_back(refused.reason, refused.text); });
   }
-  pintlepb::Standing OwnStanding() override { return {}; }
-  std::optional<HelloRefused> OnStanding(const pintlepb::Standing&) override {
+  pintlepb::TimelineStatus OwnTimelineStatus() override { return {}; }
+  std::optional<HelloRefused> OnTimelineStatus(const pintlepb::TimelineStatus&) override {
     return std::nullopt;
   }
 
@@ -457,9 +457,10 @@ std::optional<std::string> Ask(TestTransport& from, uint64_t to, const std::stri
   std::promise<std::optional<std::string>> answered;
   auto answer = answered.get_future();
   pintlepb::PeerRequest request;
-  request.mutable_standing()->set_name(text);
+  request.mutable_timeline_status()->set_name(text);
   from->Ask(raft::MemberId(to), request, timeout, [&](const pintlepb::PeerResponse* got) {
-    answered.set_value(got == nullptr ? std::nullopt : std::optional(got->standing().name()));
+    answered.set_value(got == nullptr ? std::nullopt
+                                      : std::optional(got->timeline_status().name()));
   });
   return answer.get();
 }

@@ -60,10 +60,10 @@ class Outbox final : public PeerTransport {
            AskDone done) override {
     if (request.has_status() || request.has_check_notice()) reports_.push_back({to, request});
     if (request.has_clock()) ++clock_requests;
-    if (!request.has_standing()) return done(nullptr);
-    // A snapshot waits for the exchange of standings. This peer has no timeline yet.
+    if (!request.has_timeline_status()) return done(nullptr);
+    // A snapshot waits for the exchange of statuses. This peer has no timeline yet.
     pintlepb::PeerResponse response;
-    response.mutable_standing()->set_member(to.value());
+    response.mutable_timeline_status()->set_member(to.value());
     done(&response);
   }
   Stats stats() const override { return {.feature_levels = peer_levels}; }

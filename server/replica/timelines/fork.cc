@@ -1,4 +1,4 @@
-#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/fork.h"
 
 #include <algorithm>
 #include <vector>
@@ -14,20 +14,20 @@
 namespace pintle::server::replica {
 namespace {
 
-constexpr char kMeetingHeader[] = "pintle timelines met";
+constexpr char kForkHeader[] = "pintle timelines met";
 constexpr char kRestoreInstead[] =
     "do the same, and then restore the cluster from that backup with `pintle snapshot restore`";
 
-std::string SideText(const Standing& side) {
+std::string SideText(const TimelineStatus& side) {
   return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
 }
 
-bool NewClusterHasStopped(const Standing& stopped, const Standing& serving) {
+bool NewClusterHasStopped(const TimelineStatus& stopped, const TimelineStatus& serving) {
   return WasFoundedWithout(stopped, serving) &&
          stopped.RoundAgainst(serving) == serving.RoundAgainst(stopped);
 }
 
-std::string RefoundingText(const Standing& stopped, const Standing& serving) {
+std::string RefoundingText(const TimelineStatus& stopped, const TimelineStatus& serving) {
   if (!NewClusterHasStopped(stopped, serving)) {
     return absl::StrFormat(
         "%1$s and %2$s belong to clusters that were founded separately, and `pintle member resume` "
@@ -42,7 +42,8 @@ std::string RefoundingText(const Standing& stopped, const Standing& serving) {
       stopped.member.name, serving.member.name, stopped.revision, serving.revision);
 }
 
-std::string RefoundingAdvice(const Standing& stopped, const Standing& serving, bool can_resume) {
+std::string RefoundingAdvice(const TimelineStatus& stopped, const TimelineStatus& serving,
+                             bool can_resume) {
   return absl::StrFormat(
       "If the previous disks of the stopped members exist, start them with those. Otherwise, to "
       "keep the data of %1$s, run `pintle member recover` on %1$s unless it has a quorum, and then "
@@ -57,11 +58,11 @@ std::string RefoundingAdvice(const Standing& stopped, const Standing& serving, b
 
 }  // namespace
 
-std::string Meeting::Text() const {
-  const Standing& stopped = this->stopped();
-  const Standing& serving = this->serving();
+std::string Fork::Text() const {
+  const TimelineStatus& stopped = this->stopped();
+  const TimelineStatus& serving = this->serving();
   if (is_refounding()) return RefoundingText(stopped, serving);
-  if (is_fork()) {
+  if (reuses_revisions()) {
     return absl::StrFormat(
         "two histories met at %s: %s and %s have committed different writes, as happens after a "
         "disk is rolled back. %s has stopped and keeps its data; %s keeps serving",
@@ -81,9 +82,9 @@ std::string Meeting::Text() const {
       WritesOnlyIn(serving, stopped).Text());
 }
 
-std::string Meeting::Advice() const {
+std::string Fork::Advice() const {
   if (is_refounding()) return RefoundingAdvice(stopped(), serving(), CanResume());
-  if (is_fork()) {
+  if (reuses_revisions()) {
     return "Run `pintle member add` on each stopped member; it saves that member's writes as a "
            "backup first. To continue with those writes instead, then restore the cluster from "
            "that backup with `pintle snapshot restore`.";
@@ -110,74 +111,73 @@ std::string Meeting::Advice() const {
 }
 
 // A member that has joined the serving side has a new ID there, so it is known by its address.
-bool Meeting::CanResume() const {
-  if (is_fork() && !is_refounding()) return false;
+bool Fork::CanResume() const {
+  if (reuses_revisions() && !is_refounding()) return false;
   // An older side still lists the members that have left it.
-  const bool lists_only_its_own = !is_fork() && IsNewer(serving(), stopped());
+  const bool lists_only_its_own = !reuses_revisions() && IsNewer(serving(), stopped());
   const auto is_left = [&](uint64_t id) {
     if (id == stopped().member.id) return true;
-    const auto listed = std::ranges::find(stopped().listed, id, &Standing::Listed::id);
+    const auto listed = std::ranges::find(stopped().listed, id, &TimelineStatus::Listed::id);
     const uint32_t address = listed == stopped().listed.end() ? 0 : listed->address;
     if (address != 0 && joined.contains(address)) return false;
     return !lists_only_its_own ||
            (std::ranges::count(serving().voters, id) == 0 &&
             (address == 0 ||
-             std::ranges::count(serving().listed, address, &Standing::Listed::address) == 0));
+             std::ranges::count(serving().listed, address, &TimelineStatus::Listed::address) == 0));
   };
   const auto left = std::ranges::count_if(stopped().voters, is_left);
   return 2 * static_cast<size_t>(left) > stopped().voters.size();
 }
 
-void Meeting::NoteRunning(const Standing& member) {
+void Fork::NoteRunning(const TimelineStatus& member) {
   if (!member.is_complete || member.timeline.id == stopped().timeline.id) return;
-  for (const Standing::Listed& each : member.listed) {
-    const bool is_new = !serving().listed.empty() && member.timeline.id == serving().timeline.id &&
-                        std::ranges::count(serving().listed, each.id, &Standing::Listed::id) == 0;
+  for (const TimelineStatus::Listed& each : member.listed) {
+    const bool is_new =
+        !serving().listed.empty() && member.timeline.id == serving().timeline.id &&
+        std::ranges::count(serving().listed, each.id, &TimelineStatus::Listed::id) == 0;
     if (is_new || each.id == member.member.id) joined.insert(each.address);
   }
 }
 
-Meeting Resumed(Meeting meeting) {
-  Standing& own = meeting.own;
-  own.round = std::max(own.RoundAgainst(meeting.other), meeting.other.RoundAgainst(own)) + 1;
-  own.rival = meeting.other.timeline.id;
-  meeting.outcome = Meeting::Outcome::kResumed;
-  return meeting;
+Fork Resumed(Fork fork) {
+  TimelineStatus& own = fork.own;
+  own.round = std::max(own.RoundAgainst(fork.other), fork.other.RoundAgainst(own)) + 1;
+  own.rival = fork.other.timeline.id;
+  fork.outcome = Fork::Outcome::kResumed;
+  return fork;
 }
 
-std::string MeetingPath(const std::string& data_dir) { return data_dir + storage::kMeetingPath; }
+std::string ForkPath(const std::string& data_dir) { return data_dir + storage::kForkPath; }
 
-absl::StatusOr<std::optional<Meeting>> ReadMeeting(storage::FileSystem& files,
-                                                   const std::string& data_dir) {
-  const std::string path = MeetingPath(data_dir);
+absl::StatusOr<std::optional<Fork>> ReadFork(storage::FileSystem& files,
+                                             const std::string& data_dir) {
+  const std::string path = ForkPath(data_dir);
   if (!files.Exists(path)) return std::nullopt;
   PINTLE_ASSIGN_OR_RETURN(const std::string text, files.ReadWhole(path));
   const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  Meeting meeting;
+  Fork fork;
   int outcome = 0;
   int64_t seconds = 0;
-  if (!storage::IsIntact(text) || lines.size() < 5 || lines[0] != kMeetingHeader ||
+  if (!storage::IsIntact(text) || lines.size() < 5 || lines[0] != kForkHeader ||
       !absl::SimpleAtoi(lines[1], &outcome) || outcome < 1 || outcome > 3 ||
-      !absl::SimpleAtoi(lines[2], &seconds) || !ParseStandingLine(lines[3], meeting.own) ||
-      !ParseStandingLine(lines[4], meeting.other)) {
+      !absl::SimpleAtoi(lines[2], &seconds) || !ParseTimelineStatusLine(lines[3], fork.own) ||
+      !ParseTimelineStatusLine(lines[4], fork.other)) {
     return absl::DataLossError(absl::StrCat(
         path,
         " is corrupt, so this member may have yielded to another timeline. Check `pintle "
         "status` on the other members, then delete the file"));
   }
-  meeting.outcome = static_cast<Meeting::Outcome>(outcome);
-  meeting.time = absl::FromUnixSeconds(seconds);
-  return meeting;
+  fork.outcome = static_cast<Fork::Outcome>(outcome);
+  fork.time = absl::FromUnixSeconds(seconds);
+  return fork;
 }
 
-absl::Status WriteMeeting(storage::FileSystem& files, const std::string& data_dir,
-                          const Meeting& meeting) {
-  return storage::WriteDurably(
-      files, MeetingPath(data_dir),
-      storage::WithChecksum(
-          absl::StrFormat("%s\n%d\n%d\n%s\n%s\n", kMeetingHeader, static_cast<int>(meeting.outcome),
-                          absl::ToUnixSeconds(meeting.time), StandingLine(meeting.own),
-                          StandingLine(meeting.other))));
+absl::Status WriteFork(storage::FileSystem& files, const std::string& data_dir, const Fork& fork) {
+  return storage::WriteDurably(files, ForkPath(data_dir),
+                               storage::WithChecksum(absl::StrFormat(
+                                   "%s\n%d\n%d\n%s\n%s\n", kForkHeader,
+                                   static_cast<int>(fork.outcome), absl::ToUnixSeconds(fork.time),
+                                   TimelineStatusLine(fork.own), TimelineStatusLine(fork.other))));
 }
 
 }  // namespace pintle::server::replica

@@ -1,4 +1,4 @@
-#include "server/replica/timelines/standing_file.h"
+#include "server/replica/timelines/timeline_status_file.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -24,47 +24,48 @@ constexpr absl::Duration kMaxSavesAhead = absl::Seconds(80);
 
 }  // namespace
 
-StandingFile::StandingFile(storage::FileSystem& files, const std::string& data_dir,
-                           const Clock& clock, StoreMailbox& mailbox)
+TimelineStatusFile::TimelineStatusFile(storage::FileSystem& files, const std::string& data_dir,
+                                       const Clock& clock, StoreMailbox& mailbox)
     : files_(files),
-      path_(data_dir + storage::kStandingPath),
+      path_(data_dir + storage::kTimelineStatusPath),
       restored_latest_(files.Exists(data_dir + storage::kRestoredLatestPath)),
       clock_(clock),
       mailbox_(mailbox) {}
 
-Standing StandingFile::Load() {
+TimelineStatus TimelineStatusFile::Load() {
   const std::string text = files_.Exists(path_) ? files_.ReadWhole(path_).value_or("") : "";
   const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  Standing standing;
+  TimelineStatus timeline_status;
   int64_t written_ms = 0;
-  if (!storage::IsIntact(text) || lines.size() < 3 || !ParseStandingLine(lines[0], standing) ||
+  if (!storage::IsIntact(text) || lines.size() < 3 ||
+      !ParseTimelineStatusLine(lines[0], timeline_status) ||
       !absl::SimpleAtoi(lines[2], &written_ms))
     return {};
   absl::Duration since = -absl::InfiniteDuration();
   if (!lines[1].empty() && lines[1] == clock_.BootId()) {
     since = clock_.Now() - absl::FromUnixMillis(written_ms);
-    standing.age += std::max(since, absl::ZeroDuration());
+    timeline_status.age += std::max(since, absl::ZeroDuration());
   } else if (lines.size() > 3 && absl::SimpleAtoi(lines[3], &written_ms)) {
     since = clock_.WallTime() - absl::FromUnixMillis(written_ms);
   }
-  if (since < absl::ZeroDuration()) standing.data_age.reset();
-  if (standing.data_age) *standing.data_age += since;
-  first_token_ = standing.token;
-  return saved_ = standing;
+  if (since < absl::ZeroDuration()) timeline_status.data_age.reset();
+  if (timeline_status.data_age) *timeline_status.data_age += since;
+  first_token_ = timeline_status.token;
+  return saved_ = timeline_status;
 }
 
-void StandingFile::AddBeginning(uint64_t token, Standing& standing) const {
-  standing.token = first_token_ != 0 ? first_token_ : token;
-  standing.restored_latest =
-      restored_latest_ && standing.timeline.kind == Timeline::Kind::kRestored;
+void TimelineStatusFile::AddBeginning(uint64_t token, TimelineStatus& timeline_status) const {
+  timeline_status.token = first_token_ != 0 ? first_token_ : token;
+  timeline_status.restored_latest =
+      restored_latest_ && timeline_status.timeline.kind == Timeline::Kind::kRestored;
 }
 
-bool StandingFile::IsDue(const Standing& standing) const {
+bool TimelineStatusFile::IsDue(const TimelineStatus& timeline_status) const {
   const absl::Time now = clock_.Now();
   if (has_failed_) return now - saved_at_ >= kBusySaveInterval;
-  if (standing.token != saved_.token || standing.timeline.id != saved_.timeline.id ||
-      standing.apart != saved_.apart || committed_.term != saved_.committed().term ||
-      standing.history.marks != saved_.history.marks)
+  if (timeline_status.token != saved_.token || timeline_status.timeline.id != saved_.timeline.id ||
+      timeline_status.apart != saved_.apart || committed_.term != saved_.committed().term ||
+      timeline_status.history.marks != saved_.history.marks)
     return true;
   // The WAL records a commit only with the next entry, and so never the last one.
   return committed_ != saved_.committed() &&
@@ -72,15 +73,16 @@ bool StandingFile::IsDue(const Standing& standing) const {
          (now - committed_at_ >= kQuietAfter || now - saved_at_ >= kBusySaveInterval);
 }
 
-void StandingFile::Update(const Standing& standing) {
+void TimelineStatusFile::Update(const TimelineStatus& timeline_status) {
   const absl::Time now = clock_.Now();
-  const raft::EntryId committed = standing.committed();
+  const raft::EntryId committed = timeline_status.committed();
   if (std::exchange(committed_, committed) != committed) committed_at_ = now;
-  if (is_writing_ || !IsDue(standing)) return;
+  if (is_writing_ || !IsDue(timeline_status)) return;
   is_writing_ = true;
-  saved_ = standing;
+  saved_ = timeline_status;
   saved_at_ = std::clamp(saved_at_ + kBusySaveInterval, now, now + kMaxSavesAhead);
-  mailbox_.Post([this, line = StandingLine(standing), now, wall_time = clock_.WallTime()] {
+  mailbox_.Post([this, line = TimelineStatusLine(timeline_status), now,
+                 wall_time = clock_.WallTime()] {
     const std::string text =
         absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n",
                      absl::ToUnixMillis(wall_time), "\n");

@@ -1,5 +1,5 @@
-// Standing: what a member says about its timeline in every handshake, and the rule by which one of
-// two timelines or histories yields. Pure; schema: proto/pintle/peer.proto.
+// TimelineStatus: what a member says about its timeline in every handshake, and the rule by which
+// one of two timelines or histories yields. Pure; schema: proto/pintle/peer.proto.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 #include "server/replica/previous_release/history.h"
 
 namespace pintlepb {
-class Standing;
+class TimelineStatus;
 }
 
 namespace pintle::server::replica {
@@ -29,7 +29,7 @@ struct ServingRun {
   absl::Duration pause;   // at its end
 };
 
-struct Standing {
+struct TimelineStatus {
   static constexpr size_t kMaxApart = 16;
 
   // One entry of the member list.
@@ -69,39 +69,39 @@ struct Standing {
 
   // The newest entry that is known to be committed.
   raft::EntryId committed() const { return std::max(epochs.last(), history.last()); }
-  bool IsApartFrom(const Standing& other) const;
-  uint64_t RoundAgainst(const Standing& other) const {
+  bool IsApartFrom(const TimelineStatus& other) const;
+  uint64_t RoundAgainst(const TimelineStatus& other) const {
     return rival == other.timeline.id ? round : 0;
   }
   std::vector<Timeline::Ancestor> lineage() const { return timeline.LineageAt(revision); }
 };
 
-pintlepb::Standing ToProto(const Standing& standing);
+pintlepb::TimelineStatus ToProto(const TimelineStatus& timeline_status);
 // Lists that exceed their limits are cut.
-bool FromProto(const pintlepb::Standing& in, Standing& standing);
+bool FromProto(const pintlepb::TimelineStatus& in, TimelineStatus& timeline_status);
 // That message, serialized.
-std::string EncodeStanding(const Standing& standing);
-bool DecodeStanding(std::string_view bytes, Standing& standing);
+std::string EncodeTimelineStatus(const TimelineStatus& timeline_status);
+bool DecodeTimelineStatus(std::string_view bytes, TimelineStatus& timeline_status);
 // The same in hex, for files.
-std::string StandingLine(const Standing& standing);
-bool ParseStandingLine(const std::string& line, Standing& standing);
+std::string TimelineStatusLine(const TimelineStatus& timeline_status);
+bool ParseTimelineStatusLine(const std::string& line, TimelineStatus& timeline_status);
 
 // They have committed different entries, or one's log has another use of a term of the other's.
-bool HaveForked(const Standing& a, const Standing& b);
+bool HaveForked(const TimelineStatus& a, const TimelineStatus& b);
 // One is so far behind that nothing shows whether they have. That never counts as agreement.
-bool AreIncomparable(const Standing& a, const Standing& b);
-WriteCount WritesOnlyIn(const Standing& side, const Standing& other);
+bool AreIncomparable(const TimelineStatus& a, const TimelineStatus& b);
+WriteCount WritesOnlyIn(const TimelineStatus& side, const TimelineStatus& other);
 
 // One cluster, or a cluster and a restore of its backup that takes its place.
-bool AreRelated(const Standing& a, const Standing& b);
+bool AreRelated(const TimelineStatus& a, const TimelineStatus& b);
 // Of two different timelines, exactly one is the newer.
-bool IsNewer(const Standing& a, const Standing& b);
+bool IsNewer(const TimelineStatus& a, const TimelineStatus& b);
 
 // Timelines of nearly the same age can each take itself for the older, and both would yield. So
 // only one of them judges the connections that it accepts.
-bool DefersTo(const Standing& own, const Standing& other);
+bool DefersTo(const TimelineStatus& own, const TimelineStatus& other);
 
-// What the judging member knows besides the two standings.
+// What the judging member knows besides the two statuses.
 struct Circumstances {
   absl::Duration grace = absl::Seconds(3);  // enough to connect to the peers, or for an election
   std::set<uint64_t> stopped{};             // the other side's members that were told to yield
@@ -110,9 +110,10 @@ struct Circumstances {
   bool other_is_copy = false;       // it was recovered from a member that still runs on this side
 };
 
-enum class Verdict : uint8_t { kUndecided, kOwnYields, kOtherYields, kApart };
+enum class ForkDecision : uint8_t { kUndecided, kOwnYields, kOtherYields, kApart };
 // For different timelines, conflicting histories of one, or a refounding (refounding.h). A member
-// yields only by its own verdict. Except in a refounding, the other side must have a quorum.
-Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known);
+// yields only by its own decision. Except in a refounding, the other side must have a quorum.
+ForkDecision Judge(const TimelineStatus& own, const TimelineStatus& other,
+                   const Circumstances& known);
 
 }  // namespace pintle::server::replica
