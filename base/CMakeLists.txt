@@ -1,6 +1,6 @@
 pintle_library(pintle_base
   SOURCES address.cc bounded_json.cc byte_codec.cc edit_distance.cc go_duration.cc hash64.cc human_units.cc log.cc percent.cc
-    shared_bytes.cc small_file.cc system_cas.cc subprocess.cc text_file.cc
+    shared_bytes.cc small_file.cc system_cas.cc subprocess.cc text_file.cc timers.cc
   DEPS absl::status absl::statusor absl::strings absl::any_invocable absl::time pintle_xxhash fmt::fmt
     nlohmann_json::nlohmann_json
   PRIVATE_DEPS absl::int128 spdlog::spdlog)
