@@ -20,6 +20,11 @@ inline absl::Status WithAdvice(absl::Status status, const std::string& advice) {
   return status;
 }
 
+// FAILED_PRECONDITION, for a command's check that fails.
+inline absl::Status Obstacle(const std::string& what, const std::string& advice) {
+  return WithAdvice(absl::FailedPreconditionError(what), advice);
+}
+
 // Empty: there is none.
 inline std::string AdviceOf(const absl::Status& status) {
   const auto advice = status.GetPayload(kAdviceName);

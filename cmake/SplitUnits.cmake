@@ -8,8 +8,7 @@ set(split_pintle_etcd_cold "^server/(etcd|metrics)/")
 set(split_pintle_kube "/kube/(handlers|meta|flowcontrol|request)/" "/kube/(storage|selection|registry|response|subresources)/")
 set(split_pintle_kube_cold "/kube/(admission|authentication|authorization|webhook)/")
 set(split_pintle_server_cold
-  "/cli/undo/"
-  "/cli/(past|salvage|inspect)/"
+  "/cli/(past|undo|salvage|inspect)/"
   "/cli/(backup|certs|chart|cluster|member|status|upgrade)/"
   "(webui|config|keyring|cli/core|cli/host)/"
   "/cli/")

@@ -1,4 +1,4 @@
-# Six libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
+# Seven libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
 # sources to one library (cmake/Targets.cmake).
 
 # A member without an API. The ThreadSanitizer tests need no more than this.
@@ -32,10 +32,14 @@ pintle_library(pintle_kube
   DEPS pintle_etcd pintle_model absl::btree absl::random_random
   PRIVATE_DEPS pintle_commit PkgConfig::ISAL)
 
+# History and undo, without their commands.
+add_subdirectory(undo)
+pintle_library(pintle_undo DEPS pintle_archive pintle_model PRIVATE_DEPS pintle_kube)
+
 # The process: web UI, configuration, startup and commands.
 add_subdirectory(process)
 add_subdirectory(cli)
 pintle_library(pintle_server
   COLD server.cc
-  DEPS pintle_kube pintle_health pintle_controllers spdlog::spdlog
+  DEPS pintle_kube pintle_health pintle_undo pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11)

@@ -90,26 +90,16 @@ pintle_sources(pintle_server
     past/archive_past.cc
     past/backup_past.cc
     past/backup_place.cc
-    past/cause_finder.cc
-    past/change_author.cc
-    past/differences.cc
     past/downloads.cc
     past/export.cc
-    past/history.cc
     past/history_command.cc
     past/history_output.cc
-    past/history_rows.cc
     past/member_credentials.cc
-    past/object_changes.cc
-    past/object_decoder.cc
-    past/object_facts.cc
-    past/object_keys.cc
-    past/past.cc
     past/past_options.cc
+    past/past_source.cc
     past/read_only_member.cc
     past/scratch.cc
     past/serve.cc
-    past/target.cc
     past/tenant_store.cc
     past/verify.cc
     run.cc
@@ -128,36 +118,12 @@ pintle_sources(pintle_server
     status/upgrade_state.cc
     top/top_command.cc
     top/top_screen.cc
-    undo/apply/backends.cc
-    undo/apply/blockers.cc
-    undo/apply/guards.cc
-    undo/apply/kubectl_advice.cc
-    undo/apply/object_check.cc
-    undo/apply/object_order.cc
-    undo/apply/object_planner.cc
-    undo/apply/object_schedule.cc
-    undo/apply/object_writer.cc
-    undo/apply/partitioned_set.cc
-    undo/apply/volume_plan.cc
-    undo/apply/workload_plan.cc
-    undo/live_api.cc
+    undo/http_api.cc
     undo/member_api.cc
-    undo/object_plan.cc
-    undo/object_rules.cc
-    undo/packed_object.cc
-    undo/past_objects.cc
-    undo/plan/cascade.cc
-    undo/plan/field_reversal.cc
-    undo/plan/lives.cc
-    undo/plan/narrowing.cc
-    undo/plan/planner.cc
-    undo/plan/selector.cc
-    undo/plan/undo_scope.cc
     undo/undo_command.cc
     undo/undo_keys.cc
     undo/undo_objects.cc
     undo/undo_report.cc
-    undo/undo_request.cc
     upgrade/differences.cc
     upgrade/level_command.cc
     upgrade/member_check.cc

@@ -47,10 +47,7 @@ inline Finding Warning(FindingKind kind, std::string text, std::string advice,
   return {Finding::Level::kWarning, kind, std::move(text), std::move(advice), std::move(subject)};
 }
 
-// FAILED_PRECONDITION, for a command's check that fails.
-inline absl::Status Obstacle(const std::string& what, const std::string& advice) {
-  return base::WithAdvice(absl::FailedPreconditionError(what), advice);
-}
+using base::Obstacle;
 
 inline bool HasProblem(const std::vector<Finding>& findings) {
   return std::ranges::any_of(findings, &Finding::is_problem);

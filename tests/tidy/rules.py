@@ -57,8 +57,11 @@ MAY_INCLUDE = [
                          "server/archive/", "server/convert/conversion/", "server/process/keyring/", "server/kube/", "server/replica/", "server/convert/offline/",
                          "server/storage/", "server/convert/takeover/", "server/convert/backup/progress.h",
                          "server/activity/", "server/metrics/page.h"]),
+    # Of the API server, only what turns a stored value into its object.
+    ("server/undo/", ["base/", "object/", "kv/", "server/undo/", "server/archive/reader/", "server/replica/author.h",
+                      "server/activity/printable.h", "server/kube/storage/stored_decoder.h", "server/kube/storage/encryption/"]),
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
-    ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
+    ("server/cli/undo/http_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/process/config/", "server/cli/", "server/etcd/version.h",
                              "client/controllers/controller_choice.h", "server/cli/command/serve.h", "server/kube/kube_face.h",
                              "server/process/logging/", "server/storage/descriptor.h"]),
@@ -79,13 +82,14 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "activity", "convert", "archive", "etcd", "health", "metrics", "kube", "process", ".", "cli"],
+    "server/": ["storage", "replica", "activity", "convert", "archive", "etcd", "health", "metrics", "kube", "undo", "process", ".", "cli"],
     "server/convert/": ["backup", "conversion", "offline", "takeover"],
     "server/process/": ["webui", "keyring", "config", "logging", "startup", "."],
     "server/replica/": [".", "codec", "lineage", "membership", "previous_release", "peers", "core", "cluster", "time",
                         "timelines", "store", "recovery", "space", "integrity", "damage", "snapshots", "requests", "leases",
                         "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
+    "server/undo/": ["history", "plan", "apply"],
     "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "cluster", "status", "top", "migrate", "backup",
                     "undo", "chart", "upgrade", "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
@@ -105,7 +109,7 @@ WIRING = ("kv/store.cc", "server/main.cc", "server/replica/archive_feed.h")
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
-                     "server::cli", "server::archive")
+                     "server::cli", "server::archive", "server::undo")
 # These directories only group others, and add nothing to their namespaces.
 GROUPS = re.compile(r"^server/(convert|process)/")
 # These libraries are no part of the one in the directory above them, and have a namespace of their own.
@@ -320,7 +324,7 @@ def check_header(path, text):
 
 # Certificates, tokens, and times that another process has recorded or will read.
 COMPUTES_WITH_DATES = ("/controllers_process.cc", "/join_command.cc", "/metrics_store.cc", "/own_facts.cc", "/recover.cc",
-                       "/s3_client.cc", "/serve.cc", "/tls_policies.cc", "/live_api.cc", "/cluster/tokens.cc", "/member_token_gate.cc")
+                       "/s3_client.cc", "/serve.cc", "/tls_policies.cc", "/http_api.cc", "/cluster/tokens.cc", "/member_token_gate.cc")
 
 
 def check_wall_clock(path, text):

@@ -70,7 +70,7 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
   options.source.from = request.file;
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
-  const absl::StatusOr<std::unique_ptr<Past>> opened = Past::OpenArchive(options.source);
+  const absl::StatusOr<std::unique_ptr<Past>> opened = OpenArchivePast(options.source);
   if (!opened.ok() && options.at.empty() && request.file.starts_with("s3://")) {
     // The URL may name a backup instead, which needs no permission to list.
     PINTLE_ASSIGN_OR_RETURN(const BackupPlace place, BackupPlace::Of(request.file, options));

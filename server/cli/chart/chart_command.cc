@@ -6,7 +6,7 @@
 #include "object/dotted_path.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/stateful_set.h"
-#include "server/cli/undo/live_api.h"
+#include "server/cli/undo/http_api.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -19,7 +19,7 @@ void AddStatefulSetOptions(CLI::App& app, ObjectReference& set) {
 
 // The pod's own variables have the number with which it was created. 0: unknown.
 absl::StatusOr<size_t> WantedReplicas(const ObjectReference& set) {
-  PINTLE_ASSIGN_OR_RETURN(LiveApi api, LiveApi::OfKubeconfig(""));
+  PINTLE_ASSIGN_OR_RETURN(HttpApi api, HttpApi::OfKubeconfig(""));
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json object, api.Get(set));
   // Unlike spec.replicas, it stays when pods are only stopped, as for a recovery.
   const nlohmann::json& annotations = At(object, "metadata.annotations");
@@ -38,7 +38,7 @@ absl::Status ChartKeyringCommand(CLI::App& app, Context& context) {
   AddOption(app, "SECRET", name, "The Secret's name")->required();
   AddOption(app, "KEY", key, "The keyring's key in it")->required();
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(LiveApi api, LiveApi::OfKubeconfig(""));
+  PINTLE_ASSIGN_OR_RETURN(HttpApi api, HttpApi::OfKubeconfig(""));
   PINTLE_ASSIGN_OR_RETURN(const auto existing, api.Get({"v1", "Secret", set.name_space, name}));
   if (!existing.is_null()) return Execute({.notes = {"The Secret exists; nothing to do."}}, {});
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json running, api.Get(set));

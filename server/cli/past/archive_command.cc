@@ -22,7 +22,7 @@ namespace pintle::server::cli {
 namespace {
 
 absl::StatusOr<std::unique_ptr<Past>> OpenArchiveOnly(const PastSource& source) {
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<Past> past, Past::Open(source));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<Past> past, OpenPast(source));
   if (!past->is_backup()) return past;
   return absl::InvalidArgumentError(source.from + " is a backup file, not an archive");
 }
@@ -122,10 +122,10 @@ absl::Status ArchiveServeCommand(CLI::App& app, Context& context) {
   AddEncryptionOption(app, past);
   AddEtcdPrefixOption(app, past);
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWithMoment(app, past));
-  PINTLE_ASSIGN_OR_RETURN(const auto source, Past::Open(past.source));
+  PINTLE_ASSIGN_OR_RETURN(const auto source, OpenPast(past.source));
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, source->Find(when));
   options.encryption_file = past.encryption_file;
-  options.keys = ObjectKeys(past.etcd_prefix);
+  options.keys = undo::ObjectKeys(past.etcd_prefix);
   return ServePast(*source, moment, options);
 }
 

@@ -17,7 +17,7 @@
 #include "server/archive/reader/fold.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -45,8 +45,8 @@ class ArchivePast final : public Past {
     return changes_.ValuesIn(moment, keys);
   }
 
-  std::vector<DroppedWrites> Dropped() const override {
-    std::vector<DroppedWrites> dropped;
+  std::vector<undo::DroppedWrites> Dropped() const override {
+    std::vector<undo::DroppedWrites> dropped;
     for (const archive::Stretch& each : catalog_.Dropped())
       dropped.push_back({each.series->name, each.after, each.last, each.series->last_file().time});
     return dropped;

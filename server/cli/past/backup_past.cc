@@ -82,7 +82,7 @@ class BackupPast final : public Past {
     return changes_.ValuesAt(moment.revision, keys);
   }
 
-  std::vector<DroppedWrites> Dropped() const override { return {}; }
+  std::vector<undo::DroppedWrites> Dropped() const override { return {}; }
 
   absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
     if (when.time && !is_backup()) return Find(when).status();

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 
 namespace pintle::server::cli {
 

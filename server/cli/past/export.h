@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::cli {

@@ -10,15 +10,15 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/past/history.h"
 #include "server/cli/past/history_output.h"
 #include "server/cli/past/past_options.h"
+#include "server/undo/history/history.h"
 
 namespace pintle::server::cli {
 
 absl::Status HistoryCommand(CLI::App& app, Context& context) {
   PastOptions past{context};
-  HistoryOptions options;
+  undo::HistoryOptions options;
   AddSelectionOptions(app, past, "TYPE/NAME or TYPE, as for kubectl, or a command's ID");
   AddOption(app, "--limit N", options.limit, "How many of the newest rows to show")
       ->check(CLI::Range(1, 1'000'000))
@@ -32,7 +32,7 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(const Selection selection, SelectionOf(past, absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(const undo::Selection selection, SelectionOf(past, absl::Now()));
   if (selection.targets.empty() && !selection.has_window())
     return absl::InvalidArgumentError(
         "add --since, as in --since 1h, or name an object, --etcd-key or --prefix");
@@ -46,16 +46,17 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
                                             ? past.object
                                             : object::Join(past.kinds, ","));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
-  PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
-                          ObjectDecoder::Open(past.encryption_file, selection.keys));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
+  PINTLE_ASSIGN_OR_RETURN(const undo::ObjectDecoder decoder,
+                          OpenDecoder(past.encryption_file, selection.keys));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, OpenPast(past.source));
   // The last change is the one that people look for. If the wait fails, a note says where it ends.
   if (member && past.until.empty() && past.source.from == member->config.archive.url) {
     const auto live = ConnectToMember(*member, context.client);
     if (const auto now = live.ok() ? (*live)->MemberStatus() : live.status(); now.ok())
       source->AwaitRevision(now->header().revision()).IgnoreError();
   }
-  PINTLE_ASSIGN_OR_RETURN(const History history, ReadHistory(*source, selection, decoder, options));
+  PINTLE_ASSIGN_OR_RETURN(const undo::History history,
+                          ReadHistory(*source, selection, decoder, options));
   if (context.wants_json) Report().update(HistoryJson(history, selection.keys));
   if (!context.wants_json) std::cout << HistoryText(history, selection.keys, options.shows_values);
   return absl::OkStatus();

@@ -20,21 +20,21 @@
 namespace pintle::server::cli {
 namespace {
 
-std::string WordForChange(ChangeKind kind) {
-  if (kind == ChangeKind::kCreated) return "created";
-  if (kind == ChangeKind::kEdited) return "changed";
-  return kind == ChangeKind::kDeleted ? "deleted" : "removed";
+std::string WordForChange(undo::ChangeKind kind) {
+  if (kind == undo::ChangeKind::kCreated) return "created";
+  if (kind == undo::ChangeKind::kEdited) return "changed";
+  return kind == undo::ChangeKind::kDeleted ? "deleted" : "removed";
 }
 
 // An object as `pintle undo` takes it, so its name is not cut.
-std::string SubjectOfChange(const ChangeHeader& change, const ObjectKeys& keys) {
-  const std::optional<ObjectKey> object = keys.Parse(change.key);
+std::string SubjectOfChange(const undo::ChangeHeader& change, const undo::ObjectKeys& keys) {
+  const std::optional<undo::ObjectKey> object = keys.Parse(change.key);
   return object ? activity::PrintableWhole(StrCat(object->Type(), "/", object->name))
                 : "key " + activity::Printable(change.key);
 }
 
-std::string UndoCommandOf(const ChangeGroup& group) {
-  const ChangeAuthor& author = group.first.author;
+std::string UndoCommandOf(const undo::ChangeGroup& group) {
+  const undo::ChangeAuthor& author = group.first.author;
   if (!author.session.empty())
     return StrCat("pintle undo ", CommandIdOf(author), group.options.source_flags);
   return StrCat("pintle undo --since ", group.first.revision, " --until ", group.last_revision,
@@ -44,26 +44,27 @@ std::string UndoCommandOf(const ChangeGroup& group) {
 }
 
 // Empty unless a lease has taken the key along.
-std::string_view WordForLeaseEnd(const ChangeAuthor& author) {
-  if (author.source == ChangeAuthor::Source::kLeaseExpiry) return "expired";
-  return author.source == ChangeAuthor::Source::kLeaseRevocation ? "revoked" : "";
+std::string_view WordForLeaseEnd(const undo::ChangeAuthor& author) {
+  if (author.source == undo::ChangeAuthor::Source::kLeaseExpiry) return "expired";
+  return author.source == undo::ChangeAuthor::Source::kLeaseRevocation ? "revoked" : "";
 }
 
 class HistoryTable {
  public:
-  HistoryTable(History::Form form, const ObjectKeys& keys, bool shows_values)
+  HistoryTable(undo::History::Form form, const undo::ObjectKeys& keys, bool shows_values)
       : form_(form), keys_(keys), shows_values_(shows_values) {}
 
-  std::string Text(std::vector<const HistoryRow*> rows) const {
-    std::ranges::stable_sort(rows, {}, [](const HistoryRow* row) {
+  std::string Text(std::vector<const undo::HistoryRow*> rows) const {
+    std::ranges::stable_sort(rows, {}, [](const undo::HistoryRow* row) {
       return row->group == nullptr ? row->change.id : row->group->first.id;
     });
     TableRows cells = {{"REVISION", "TIME", "CHANGE", "BY"}};
-    if (form_ == History::Form::kLastChanges)
+    if (form_ == undo::History::Form::kLastChanges)
       cells[0] = {"REVISION", "TIME", "LAST CHANGE", "BY", "KEY"};
-    if (form_ == History::Form::kChanges) cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
+    if (form_ == undo::History::Form::kChanges)
+      cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
     const size_t columns = cells[0].size();
-    for (const HistoryRow* const row : rows) {
+    for (const undo::HistoryRow* const row : rows) {
       cells.push_back(Cells(*row));
       if (row->change.author.session.empty()) continue;
       cells.back().push_back(CommandIdOf(row->change.author));
@@ -76,7 +77,7 @@ class HistoryTable {
     for (size_t i = 0; i < rows.size(); ++i) {
       StrAppend(&text, lines[i + 1], "\n");
       for (const std::string& detail : Details(*rows[i])) StrAppend(&text, "    ", detail, "\n");
-      const ChangeGroup* const group = rows[i]->group.get();
+      const undo::ChangeGroup* const group = rows[i]->group.get();
       if (group == nullptr || (i + 1 < rows.size() && rows[i + 1]->group.get() == group)) continue;
       const std::string name = activity::Printable(group->first.author.command);
       StrAppend(&text, "    to reverse ", name.empty() ? "that" : "this " + name, ": ",
@@ -86,43 +87,45 @@ class HistoryTable {
   }
 
  private:
-  std::string AuthorCell(const HistoryRow& row) const {
+  std::string AuthorCell(const undo::HistoryRow& row) const {
     if (std::string text = row.change.author.Text(); !text.empty()) return text;
-    if (row.change.author.source == ChangeAuthor::Source::kLeaseExpiry) return "-";
-    if (form_ == History::Form::kChanges) return "unknown";
+    if (row.change.author.source == undo::ChangeAuthor::Source::kLeaseExpiry) return "-";
+    if (form_ == undo::History::Form::kChanges) return "unknown";
     return row.field_manager.empty() ? "-"
                                      : "field manager " + activity::Printable(row.field_manager);
   }
 
-  std::string ChangeCell(const HistoryRow& row) const {
+  std::string ChangeCell(const undo::HistoryRow& row) const {
     if (const std::string_view end = WordForLeaseEnd(row.change.author); !end.empty())
       return StrCat("lease ", end);
-    if (form_ == History::Form::kVersions && row.is_terminating) return "deleting";
-    if (form_ != History::Form::kChanges && row.change.kind == ChangeKind::kRemoved)
+    if (form_ == undo::History::Form::kVersions && row.is_terminating) return "deleting";
+    if (form_ != undo::History::Form::kChanges && row.change.kind == undo::ChangeKind::kRemoved)
       return "deleted";
     return WordForChange(row.change.kind);
   }
 
-  std::vector<std::string> Cells(const HistoryRow& row) const {
-    const ChangeHeader& change = row.change;
+  std::vector<std::string> Cells(const undo::HistoryRow& row) const {
+    const undo::ChangeHeader& change = row.change;
     std::vector<std::string> cells = {StrCat(change.revision), "-", ChangeCell(row),
                                       AuthorCell(row)};
     if (change.time != absl::InfiniteFuture())
       cells[1] = (change.is_time_known ? "" : "before ") + archive::TimeText(change.time);
-    if (form_ == History::Form::kLastChanges) cells.push_back(activity::Printable(change.key));
-    if (form_ != History::Form::kChanges) return cells;
-    const std::string_view name_space = keys_.Parse(change.key).value_or(ObjectKey()).name_space;
+    if (form_ == undo::History::Form::kLastChanges)
+      cells.push_back(activity::Printable(change.key));
+    if (form_ != undo::History::Form::kChanges) return cells;
+    const std::string_view name_space =
+        keys_.Parse(change.key).value_or(undo::ObjectKey()).name_space;
     cells.push_back(name_space.empty() ? "-" : activity::Printable(name_space));
     cells.push_back(SubjectOfChange(change, keys_));
     return cells;
   }
 
-  std::vector<std::string> FieldLines(const HistoryRow& row) const {
+  std::vector<std::string> FieldLines(const undo::HistoryRow& row) const {
     constexpr size_t kMaxBriefLines = 5;
-    const bool is_brief = form_ == History::Form::kChanges && !shows_values_;
+    const bool is_brief = form_ == undo::History::Form::kChanges && !shows_values_;
     std::vector<std::string> lines;
     size_t of_status = 0;
-    for (const FieldDifference& field : row.differences) {
+    for (const undo::FieldDifference& field : row.differences) {
       // Controllers change the status all the time, which would bury what people did.
       if (!shows_values_ && field.path.starts_with("status.")) {
         ++of_status;
@@ -140,14 +143,14 @@ class HistoryTable {
     return lines;
   }
 
-  std::vector<std::string> Details(const HistoryRow& row) const {
+  std::vector<std::string> Details(const undo::HistoryRow& row) const {
     std::vector<std::string> lines = FieldLines(row);
     if (row.value)
       lines.push_back(shows_values_ ? activity::PrintableWhole(*row.value)
                                     : activity::Printable(*row.value));
     if (!row.problem.empty()) lines.push_back(activity::PrintableWhole(row.problem));
-    if (form_ == History::Form::kChanges && !row.field_manager.empty() &&
-        row.change.kind == ChangeKind::kEdited)
+    if (form_ == undo::History::Form::kChanges && !row.field_manager.empty() &&
+        row.change.kind == undo::ChangeKind::kEdited)
       lines.push_back("field manager: " + activity::Printable(row.field_manager));
     if (const auto& cause = row.cause) {
       lines.push_back(StrCat("because ", SubjectOfChange(*cause, keys_), " was ",
@@ -155,7 +158,7 @@ class HistoryTable {
                              cause->author.name().empty() ? "" : " by " + cause->author.Text(),
                              " in revision ", cause->revision));
     }
-    std::map<ChangeKind, std::vector<std::string>> counts;
+    std::map<undo::ChangeKind, std::vector<std::string>> counts;
     for (const auto& [what, count] : row.consequence_counts)
       counts[what.first].push_back(StrCat(activity::Printable(what.second), " (", count, ")"));
     for (const auto& [kind, types] : counts)
@@ -163,8 +166,8 @@ class HistoryTable {
     return lines;
   }
 
-  const History::Form form_;
-  const ObjectKeys& keys_;
+  const undo::History::Form form_;
+  const undo::ObjectKeys& keys_;
   const bool shows_values_;
 };
 
@@ -175,14 +178,14 @@ void SetBytesField(nlohmann::json& json, const std::string& field, const std::st
     json[field + "Base64"] = absl::Base64Escape(bytes);
 }
 
-nlohmann::json JsonOfChange(const ChangeHeader& change, const ObjectKeys& keys) {
+nlohmann::json JsonOfChange(const undo::ChangeHeader& change, const undo::ObjectKeys& keys) {
   nlohmann::json json = {{"revision", change.revision},
                          {"change", WordForChange(change.kind)},
                          {"time", nullptr},
                          {"by", nullptr}};
   if (change.time != absl::InfiniteFuture())
     json[change.is_time_known ? "time" : "notAfter"] = archive::TimeText(change.time);
-  const ChangeAuthor& author = change.author;
+  const undo::ChangeAuthor& author = change.author;
   const std::string command = CommandIdOf(author);
   const std::map<const char*, std::string_view> texts = {
       {"by", author.name()},       {"impersonatedBy", author.impersonator},
@@ -196,15 +199,15 @@ nlohmann::json JsonOfChange(const ChangeHeader& change, const ObjectKeys& keys) 
   return json;
 }
 
-nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
+nlohmann::json JsonOfHistoryRow(const undo::HistoryRow& row, const undo::ObjectKeys& keys) {
   nlohmann::json json = JsonOfChange(row.change, keys);
   if (row.value) SetBytesField(json, "value", *row.value);
   if (!row.field_manager.empty()) json["fieldManager"] = row.field_manager;
   if (!row.problem.empty()) json["error"] = row.problem;
   if (row.cause != nullptr) json["cause"] = JsonOfChange(*row.cause, keys);
   if (row.group != nullptr) json["undo"] = UndoCommandOf(*row.group);
-  for (const FieldDifference& each : row.differences) json["fields"].push_back(each.ToJson());
-  for (const ChangeHeader& each : row.consequences)
+  for (const undo::FieldDifference& each : row.differences) json["fields"].push_back(each.ToJson());
+  for (const undo::ChangeHeader& each : row.consequences)
     json["consequences"].push_back(JsonOfChange(each, keys));
   int64_t total = 0;
   for (const auto& [what, count] : row.consequence_counts) total += count;
@@ -214,10 +217,10 @@ nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
 
 }  // namespace
 
-nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys) {
+nlohmann::json JsonOfKey(const std::string& key, const undo::ObjectKeys& keys) {
   nlohmann::json json;
   SetBytesField(json, "key", key);
-  if (const std::optional<ObjectKey> object = keys.Parse(key)) {
+  if (const std::optional<undo::ObjectKey> object = keys.Parse(key)) {
     json["kind"] = object->Type();
     json["name"] = object->name;
     if (!object->name_space.empty()) json["namespace"] = object->name_space;
@@ -225,12 +228,14 @@ nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys) {
   return json;
 }
 
-std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values) {
+std::string HistoryText(const undo::History& history, const undo::ObjectKeys& keys,
+                        bool shows_values) {
   // Custom resources of several groups may match one name.
-  std::map<std::string, std::vector<const HistoryRow*>> by_heading;
-  for (const HistoryRow& row : history.rows)
-    by_heading[history.form == History::Form::kVersions ? activity::Printable(row.change.key) + "\n"
-                                                        : ""]
+  std::map<std::string, std::vector<const undo::HistoryRow*>> by_heading;
+  for (const undo::HistoryRow& row : history.rows)
+    by_heading[history.form == undo::History::Form::kVersions
+                   ? activity::Printable(row.change.key) + "\n"
+                   : ""]
         .push_back(&row);
   std::string text = history.rows.empty() ? "No changes match.\n" : "";
   for (const auto& [heading, rows] : by_heading)
@@ -239,12 +244,13 @@ std::string HistoryText(const History& history, const ObjectKeys& keys, bool sho
   return text;
 }
 
-nlohmann::json HistoryJson(const History& history, const ObjectKeys& keys) {
+nlohmann::json HistoryJson(const undo::History& history, const undo::ObjectKeys& keys) {
   nlohmann::json json = {{"changes", nlohmann::json::array()},
                          {"truncated", history.is_cut},
                          {"gap", history.has_gap},
                          {"notes", history.notes}};
-  for (const HistoryRow& row : history.rows) json["changes"].push_back(JsonOfHistoryRow(row, keys));
+  for (const undo::HistoryRow& row : history.rows)
+    json["changes"].push_back(JsonOfHistoryRow(row, keys));
   return json;
 }
 

@@ -4,13 +4,14 @@
 
 #include <string>
 
-#include "server/cli/past/history.h"
+#include "server/undo/history/history.h"
 
 namespace pintle::server::cli {
 
-std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values);
+std::string HistoryText(const undo::History& history, const undo::ObjectKeys& keys,
+                        bool shows_values);
 // docs/formats/json-output.md describes its fields.
-nlohmann::json HistoryJson(const History& history, const ObjectKeys& keys);
-nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys);
+nlohmann::json HistoryJson(const undo::History& history, const undo::ObjectKeys& keys);
+nlohmann::json JsonOfKey(const std::string& key, const undo::ObjectKeys& keys);
 
 }  // namespace pintle::server::cli

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/cli/host/installation.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 
 namespace pintle::server::cli {
 

@@ -144,9 +144,10 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past, bo
   return *std::move(member);
 }
 
-absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {
-  Selection selection{
-      .keys = ObjectKeys(past.etcd_prefix), .name_space = past.name_space, .authors = past.authors};
+absl::StatusOr<undo::Selection> SelectionOf(const PastOptions& past, absl::Time now) {
+  undo::Selection selection{.keys = undo::ObjectKeys(past.etcd_prefix),
+                            .name_space = past.name_space,
+                            .authors = past.authors};
   PINTLE_ASSIGN_OR_RETURN(selection.until, ParseWhen(past.until, now));
   if (!past.since.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const archive::When since, ParseWhen(past.since, now));
@@ -159,7 +160,8 @@ absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {
     selection.since = since;
   }
   if (past.key || past.prefix)
-    selection.targets = {Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key)};
+    selection.targets = {
+        undo::Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key)};
   if (past.object.size() == 8 && std::ranges::all_of(past.object, absl::ascii_isxdigit)) {
     selection.command = absl::AsciiStrToLower(past.object);
     return selection;
@@ -173,8 +175,8 @@ absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {
     return absl::InvalidArgumentError("--kind takes types without names");
   }
   for (const std::string& text : texts) {
-    PINTLE_ASSIGN_OR_RETURN(Target target,
-                            Target::OfObjects(text, past.name_space, selection.keys));
+    PINTLE_ASSIGN_OR_RETURN(undo::Target target,
+                            undo::Target::OfObjects(text, past.name_space, selection.keys));
     selection.targets.push_back(std::move(target));
   }
   return selection;

@@ -147,8 +147,8 @@ absl::Status ServePast(const Past& past, const archive::Moment& moment,
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Store> store, kv::Store::Open(*backend, {}));
   PINTLE_RETURN_IF_ERROR(CheckEtcdPrefix(*backend->NewSnapshot(), options.keys));
   if (!options.keys.is_default()) {
-    PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
-                            ObjectDecoder::Open(options.encryption_file, options.keys));
+    PINTLE_ASSIGN_OR_RETURN(const undo::ObjectDecoder decoder,
+                            OpenDecoder(options.encryption_file, options.keys));
     PINTLE_ASSIGN_OR_RETURN(
         const TenantStore tenant,
         CopyTenant(*backend->NewSnapshot(), store->view()->revision(), options.keys, decoder));

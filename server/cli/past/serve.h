@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/cli/past/object_keys.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
+#include "server/undo/history/object_keys.h"
 
 namespace pintle::server::cli {
 
@@ -17,7 +17,7 @@ struct ServeOptions {
   uint16_t etcd_port = 0;  // 0: any free one
   uint16_t api_port = 0;
   std::string encryption_file;
-  ObjectKeys keys;  // of the objects that the Kubernetes API serves
+  undo::ObjectKeys keys;  // of the objects that the Kubernetes API serves
 };
 
 // Prints how to connect, and returns after a signal.

@@ -17,7 +17,7 @@
 #include "server/activity/printable.h"
 #include "server/archive/reader/fold.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/past/object_changes.h"
+#include "server/undo/history/object_changes.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -36,7 +36,8 @@ absl::Status VisitStoredChanges(const kv::BackendReader& backend,
 }  // namespace
 
 absl::StatusOr<TenantStore> CopyTenant(const kv::BackendReader& whole, int64_t revision,
-                                       const ObjectKeys& keys, const ObjectDecoder& decoder) {
+                                       const undo::ObjectKeys& keys,
+                                       const undo::ObjectDecoder& decoder) {
   TenantStore tenant{.backend = std::make_unique<kv::MemoryBackend>()};
   archive::Fold fold(*tenant.backend);
   absl::Status added;
@@ -57,12 +58,12 @@ absl::StatusOr<TenantStore> CopyTenant(const kv::BackendReader& whole, int64_t r
   return tenant;
 }
 
-absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const ObjectKeys& keys) {
+absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const undo::ObjectKeys& keys) {
   std::set<std::string> others;
   bool has_objects = false;
   const auto look = [&](const archive::Change& change) {
     has_objects = keys.Parse(change.pair.key).has_value();
-    others.emplace(EtcdPrefixOf(change.pair.key, change.pair.value));
+    others.emplace(undo::EtcdPrefixOf(change.pair.key, change.pair.value));
     return !has_objects;
   };
   PINTLE_RETURN_IF_ERROR(VisitStoredChanges(whole, look));
@@ -70,8 +71,8 @@ absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const ObjectKeys& k
   others.erase("");
   const std::string text = "found no objects under " + activity::Printable(keys.prefix());
   if (!keys.is_default())
-    return base::WithAdvice(absl::NotFoundError(text), OtherPrefixesAdvice(others));
-  if (!others.empty()) Warn(text + ". " + OtherPrefixesAdvice(others));
+    return base::WithAdvice(absl::NotFoundError(text), undo::OtherPrefixesAdvice(others));
+  if (!others.empty()) Warn(text + ". " + undo::OtherPrefixesAdvice(others));
   return absl::OkStatus();
 }
 

@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "kv/backend.h"
 #include "kv/store.h"
-#include "server/cli/past/object_decoder.h"
-#include "server/cli/past/object_keys.h"
+#include "server/undo/history/object_decoder.h"
+#include "server/undo/history/object_keys.h"
 
 namespace pintle::server::cli {
 
@@ -22,10 +22,11 @@ struct TenantStore {
 };
 
 absl::StatusOr<TenantStore> CopyTenant(const kv::BackendReader& whole, int64_t revision,
-                                       const ObjectKeys& keys, const ObjectDecoder& decoder);
+                                       const undo::ObjectKeys& keys,
+                                       const undo::ObjectDecoder& decoder);
 
 // If the prefix has no objects, this names those that have: in a warning for the default prefix,
 // which a store of plain keys lacks too, and with NOT_FOUND for any other.
-absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const ObjectKeys& keys);
+absl::Status CheckEtcdPrefix(const kv::BackendReader& whole, const undo::ObjectKeys& keys);
 
 }  // namespace pintle::server::cli

@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "server/cli/client/client.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 
 namespace pintle::server::cli {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 #include "server/cli/salvage/losses.h"
 #include "server/process/config/config.h"
 

@@ -102,7 +102,7 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
 
 absl::Status SearchSeries(const PastSource& source, const DamagedMember& member,
                           MissingRecords& missing, SourceEnds& ends) {
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(source));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, OpenPast(source));
   std::vector<archive::Moment> generations = past->Generations();
   std::ranges::reverse(generations);
   for (const archive::Moment& moment : generations) {

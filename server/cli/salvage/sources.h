@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/cli/past/past.h"
+#include "server/cli/past/past_source.h"
 #include "server/cli/salvage/damaged_member.h"
 #include "server/cli/salvage/missing_records.h"
 

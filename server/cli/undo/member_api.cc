@@ -14,7 +14,7 @@ bool HasUsableApi(const Installation& member) {
           (member.keyring && keyring::IsMemberCertificate(member.config.api.tls.cert_file)));
 }
 
-absl::StatusOr<LiveApi> ApiOfMember(const Installation& member, const std::string& user) {
+absl::StatusOr<HttpApi> ApiOfMember(const Installation& member, const std::string& user) {
   const Url& url = member.config.api_listen_urls.front();
   const bool is_local = url.host == "0.0.0.0" || url.host == "::";
   PINTLE_ASSIGN_OR_RETURN(
@@ -24,7 +24,7 @@ absl::StatusOr<LiveApi> ApiOfMember(const Installation& member, const std::strin
   PINTLE_ASSIGN_OR_RETURN(
       std::shared_ptr<Client> api,
       connector.Connect(is_local ? absl::StrCat(url.scheme, "://127.0.0.1:", url.port) : url.text));
-  return LiveApi(std::move(api), "");
+  return HttpApi(std::move(api), "");
 }
 
 }  // namespace pintle::server::cli

@@ -18,12 +18,13 @@
 #include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/undo/member_api.h"
-#include "server/cli/undo/past_objects.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
 #include "server/process/config/flag_setters.h"
+#include "server/undo/apply/past_objects.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -54,8 +55,8 @@ std::string ValueToRepeat(const std::string& name, const std::string& value, abs
 }
 
 // Without passwords, and without --yes: another plan needs another look.
-std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::Time now) {
-  std::vector<UndoRequest::Argument> repeated;
+std::vector<undo::UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::Time now) {
+  std::vector<undo::UndoRequest::Argument> repeated;
   for (const CLI::Option* option : app.get_options()) {
     const std::string name = option->get_name();
     if (name == "--yes" || name == "--json" || name == "--output" || name == "--password") continue;
@@ -77,23 +78,24 @@ std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::
 absl::Status SplitObjectPatterns(std::vector<std::string>& patterns) {
   if (!patterns.empty()) patterns = absl::StrSplit(absl::StrJoin(patterns, ","), ',');
   for (const std::string& pattern : patterns) {
-    if (!Target::OfObjects(pattern, "").ok())
+    if (!undo::Target::OfObjects(pattern, "").ok())
       return absl::InvalidArgumentError(
           "--only and --exclude take TYPE or TYPE/NAME, or with --prefix, a longer prefix");
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments, const CLI::App& app) {
+absl::StatusOr<undo::UndoRequest> UndoRequestOf(const UndoArguments& arguments,
+                                                const CLI::App& app) {
   const absl::Time now = absl::Now();
-  UndoRequest request{.only = arguments.only,
-                      .excluded = arguments.excluded,
-                      .forces = arguments.forces,
-                      .deletes_created = arguments.deletes_created,
-                      .arguments = ArgumentsToRepeat(app, now),
-                      .member_flags = arguments.past.context.member.member_flags};
+  undo::UndoRequest request{.only = arguments.only,
+                            .excluded = arguments.excluded,
+                            .forces = arguments.forces,
+                            .deletes_created = arguments.deletes_created,
+                            .arguments = ArgumentsToRepeat(app, now),
+                            .member_flags = arguments.past.context.member.member_flags};
   PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, now));
-  const Selection& selection = request.selection;
+  const undo::Selection& selection = request.selection;
   request.overwrites = arguments.overwrites || !selection.command.empty();
   if (!selection.command.empty() && !arguments.past.at.empty())
     return absl::InvalidArgumentError("a command's ID takes no --at");
@@ -136,7 +138,7 @@ net::Headers HeadersOfCommand() {
 
 class UndoRun {
  public:
-  UndoRun(const UndoArguments& arguments, UndoRequest& request,
+  UndoRun(const UndoArguments& arguments, undo::UndoRequest& request,
           const std::optional<Installation>& member, Past& past, UndoReport& report)
       : arguments_(arguments),
         options_(arguments.past),
@@ -146,7 +148,7 @@ class UndoRun {
         report_(report) {}
 
   absl::Status Run(absl::Duration patience) {
-    const Selection& selection = request_.selection;
+    const undo::Selection& selection = request_.selection;
     // Then the cluster and the selected changes tell whether objects or plain keys are meant.
     const bool may_be_keys = selection.targets.empty() && selection.name_space.empty() &&
                              selection.keys.is_default() && arguments_.kubeconfig.empty() &&
@@ -155,9 +157,9 @@ class UndoRun {
       return OfKeys();
     const bool reaches_member =
         ChooseCluster(arguments_.kubeconfig, "KUBECONFIG", member_ && HasUsableApi(*member_));
-    absl::StatusOr<LiveApi> api = reaches_member && member_
+    absl::StatusOr<HttpApi> api = reaches_member && member_
                                       ? ApiOfMember(*member_, NameOfOperator())
-                                      : LiveApi::OfKubeconfig(arguments_.kubeconfig);
+                                      : HttpApi::OfKubeconfig(arguments_.kubeconfig);
     if (absl::IsUnauthenticated(api.status())) return api.status();
     if (!api.ok())
       return may_be_keys && VariableOrEmpty("KUBECONFIG").empty() ? OfKeys() : api.status();
@@ -165,12 +167,11 @@ class UndoRun {
     if (may_be_keys && reaches_member &&
         absl::IsPermissionDenied(api->Revision("default").status()))
       return OfKeys();
-    PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
-                            ObjectDecoder::Open(options_.encryption_file, selection.keys));
+    PINTLE_ASSIGN_OR_RETURN(const undo::ObjectDecoder decoder,
+                            OpenDecoder(options_.encryption_file, selection.keys));
     api->set_headers(HeadersOfCommand());
-    const auto objects = std::make_shared<ObjectPlan>(request_);
-    PINTLE_ASSIGN_OR_RETURN(const bool has_objects,
-                            AddPastObjects(past_, decoder, *api, *objects, report_));
+    const auto objects = std::make_shared<undo::ObjectPlan>(request_);
+    PINTLE_ASSIGN_OR_RETURN(const bool has_objects, AddPastObjects(past_, decoder, *api, *objects));
     if (!has_objects && may_be_keys) return OfKeys();
     PINTLE_RETURN_IF_ERROR(PlanObjectUndo(objects, patience, *api, report_));
     absl::Status done =
@@ -202,7 +203,7 @@ class UndoRun {
 
   absl::Status OfKeys() {
     if (request_.selection.targets.empty())
-      request_.selection.targets = {Target::OfKey("", /*is_prefix=*/true)};
+      request_.selection.targets = {undo::Target::OfKey("", /*is_prefix=*/true)};
     ChooseCluster(options_.context.endpoint, "ETCDCTL_ENDPOINTS", /*member_serves=*/true);
     PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> live,
                             ConnectToLiveStore(options_, member_));
@@ -218,17 +219,17 @@ class UndoRun {
 
   const UndoArguments& arguments_;
   const PastOptions& options_;
-  UndoRequest& request_;
+  undo::UndoRequest& request_;
   const std::optional<Installation>& member_;
   Past& past_;
   UndoReport& report_;
 };
 
-absl::Status RunUndo(UndoArguments& arguments, UndoRequest& request, UndoReport& report) {
+absl::Status RunUndo(UndoArguments& arguments, undo::UndoRequest& request, UndoReport& report) {
   PastOptions& past = arguments.past;
   PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, OpenPast(past.source));
   absl::Status done = UndoRun(arguments, request, member, *source, report).Run(patience);
   const bool has_age =
       IsAgeArgument(past.since) || IsAgeArgument(past.until) || IsAgeArgument(past.at);
@@ -272,7 +273,7 @@ absl::Status UndoCommand(CLI::App& app, Context& context) {
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments, app));
+  PINTLE_ASSIGN_OR_RETURN(undo::UndoRequest request, UndoRequestOf(arguments, app));
   UndoReport report(request);
   absl::Status done = RunUndo(arguments, request, report);
   report.AddToReport(done);

@@ -13,40 +13,44 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/activity/printable.h"
 #include "server/cli/client/live_keys.h"
+#include "server/cli/core/terminal.h"
 
 namespace pintle::server::cli {
 namespace {
 
-struct PlannedKey : UndoRow {
-  VersionPtr version;
-  VersionPtr basis;
+struct PlannedKey : undo::UndoRow {
+  undo::VersionPtr version;
+  undo::VersionPtr basis;
   bool may_create = true;
   int64_t live_revision = 0;
 };
 using PlannedKeys = std::map<std::string, PlannedKey, std::less<>>;
 
-std::string ValueOfVersion(const LifeVersion& version) {
+std::string ValueOfVersion(const undo::LifeVersion& version) {
   return std::string(Str(version.object.Unpack(), "value"));
 }
 
-void DecideExistingKey(const UndoRequest& request, const kv::KeyValueView& live, PlannedKey& key) {
+void DecideExistingKey(const undo::UndoRequest& request, const kv::KeyValueView& live,
+                       PlannedKey& key) {
   key.live_revision = live.mod_revision;
   const bool is_same = ValueOfVersion(*key.version) == live.value;
-  if (key.action == UndoAction::kCreate && is_same) {
-    key.action = key.is_partial && !key.conflicts.empty() ? UndoAction::kLeave : UndoAction::kKeep;
-    if (key.action == UndoAction::kKeep) key.AddNote("exists, with the same value");
-  } else if (const VersionPtr& known = key.action == UndoAction::kDelete ? key.version : key.basis;
+  if (key.action == undo::UndoAction::kCreate && is_same) {
+    key.action = key.is_partial && !key.conflicts.empty() ? undo::UndoAction::kLeave
+                                                          : undo::UndoAction::kKeep;
+    if (key.action == undo::UndoAction::kKeep) key.AddNote("exists, with the same value");
+  } else if (const undo::VersionPtr& known =
+                 key.action == undo::UndoAction::kDelete ? key.version : key.basis;
              known != nullptr && ValueOfVersion(*known) != live.value && !request.forces) {
-    key.action = UndoAction::kLeave;
+    key.action = undo::UndoAction::kLeave;
     key.AddNote("changed since; --force-conflicts reverses it anyway");
-  } else if (key.action == UndoAction::kCreate) {
-    key.action = request.overwrites ? UndoAction::kOverwrite : UndoAction::kKeep;
+  } else if (key.action == undo::UndoAction::kCreate) {
+    key.action = request.overwrites ? undo::UndoAction::kOverwrite : undo::UndoAction::kKeep;
     key.is_partial |= !request.overwrites;
     if (!request.overwrites) key.AddNote("exists, with another value; --overwrite replaces it");
   }
 }
 
-absl::Status DecideKeys(const UndoRequest& request, Client& live, PlannedKeys& keys) {
+absl::Status DecideKeys(const undo::UndoRequest& request, Client& live, PlannedKeys& keys) {
   if (keys.empty()) return absl::OkStatus();
   const kv::KeyRange range{keys.begin()->first,
                            keys.size() == 1 ? "" : keys.rbegin()->first + '\0'};
@@ -60,11 +64,12 @@ absl::Status DecideKeys(const UndoRequest& request, Client& live, PlannedKeys& k
   for (auto& [name, key] : keys) {
     const kv::LeaseId lease = key.version->lease;
     if (key.needs_write() && key.live_revision == 0 &&
-        (key.action == UndoAction::kDelete || !key.may_create)) {
-      key.action = key.action == UndoAction::kDelete ? UndoAction::kSkip : UndoAction::kLeave;
+        (key.action == undo::UndoAction::kDelete || !key.may_create)) {
+      key.action = key.action == undo::UndoAction::kDelete ? undo::UndoAction::kSkip
+                                                           : undo::UndoAction::kLeave;
       key.AddNote("deleted since");
     }
-    if (!lease || !key.needs_write() || key.action == UndoAction::kDelete) continue;
+    if (!lease || !key.needs_write() || key.action == undo::UndoAction::kDelete) continue;
     if (!is_alive.contains(lease)) {
       etcdserverpb::LeaseTimeToLiveRequest ask;
       ask.set_id(lease.value());
@@ -74,7 +79,7 @@ absl::Status DecideKeys(const UndoRequest& request, Client& live, PlannedKeys& k
     }
     if (is_alive[lease]) continue;
     // Without its lease, a lock or a registration would stay for ever.
-    key.action = UndoAction::kSkip;
+    key.action = undo::UndoAction::kSkip;
     key.is_partial = true;
     key.AddNote("cannot return: its lease has ended");
   }
@@ -86,7 +91,7 @@ void AddGuardedWrite(const PlannedKey& key, etcdserverpb::TxnRequest& txn) {
   unchanged.set_key(key.key);
   unchanged.set_target(etcdserverpb::Compare::MOD);
   unchanged.set_mod_revision(key.live_revision);
-  if (key.action == UndoAction::kDelete)
+  if (key.action == undo::UndoAction::kDelete)
     return txn.add_success()->mutable_request_delete_range()->set_key(key.key);
   etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
   put.set_key(key.key);
@@ -114,7 +119,7 @@ absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys, UndoR
     for (const etcdserverpb::ResponseOp& each : response.responses()) {
       PlannedKey& key = *keys[next++];
       if (each.response_txn().succeeded()) {
-        key.action = UndoAction::kKeep;
+        key.action = undo::UndoAction::kKeep;
         report.has_written = true;
       } else {
         key.result = absl::AbortedError("it was written meanwhile");
@@ -128,18 +133,18 @@ absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys, UndoR
 
 void ReportKeys(const std::shared_ptr<PlannedKeys>& keys, Client& live, UndoReport& report) {
   constexpr int kMaxRowsPerAction = 20;
-  std::vector<const UndoRow*> rows;
+  std::vector<const undo::UndoRow*> rows;
   std::map<std::string, std::vector<PlannedKey*>, std::greater<>> writes;  // "put" comes first
-  std::map<UndoAction, int> counts;
+  std::map<undo::UndoAction, int> counts;
   for (auto& [name, key] : *keys) {
     key.label = activity::Printable(name);
-    if (++counts[key.action] > kMaxRowsPerAction && key.action != UndoAction::kLeave)
+    if (++counts[key.action] > kMaxRowsPerAction && key.action != undo::UndoAction::kLeave)
       key.group = "other keys";
     rows.push_back(&key);
     if (key.needs_write())
-      writes[key.action == UndoAction::kDelete ? "delete " : "put "].push_back(&key);
+      writes[key.action == undo::UndoAction::kDelete ? "delete " : "put "].push_back(&key);
   }
-  std::ranges::stable_sort(rows, {}, &UndoRow::action);
+  std::ranges::stable_sort(rows, {}, &undo::UndoRow::action);
   report.SetRows(std::move(rows), keys);
   report.PrintPlan();
   for (const auto& [verb, each] : writes) {
@@ -151,9 +156,10 @@ void ReportKeys(const std::shared_ptr<PlannedKeys>& keys, Client& live, UndoRepo
 
 }  // namespace
 
-absl::Status PlanKeyUndo(Past& past, const UndoRequest& request, Client& live, UndoReport& report) {
-  const Target& target = request.target();
-  if (target.key().starts_with(kObjectsPrefix) ||
+absl::Status PlanKeyUndo(Past& past, const undo::UndoRequest& request, Client& live,
+                         UndoReport& report) {
+  const undo::Target& target = request.target();
+  if (target.key().starts_with(undo::kObjectsPrefix) ||
       target.key().starts_with(request.selection.keys.prefix())) {
     return Obstacle(
         target.text() + " belongs to Kubernetes objects, whose old UIDs must not return",
@@ -167,21 +173,22 @@ absl::Status PlanKeyUndo(Past& past, const UndoRequest& request, Client& live, U
     cluster_id = now.header().cluster_id();
     return now.header().revision();
   };
-  PINTLE_ASSIGN_OR_RETURN(Selector selector, FindSelector(past, request, nullptr, live_revision));
+  PINTLE_ASSIGN_OR_RETURN(undo::Selector selector,
+                          FindSelector(past, request, nullptr, live_revision));
   PINTLE_ASSIGN_OR_RETURN(const uint64_t past_id, past.ClusterId());
   if (past_id != 0 && past_id != cluster_id) {
     selector.doubt = "the keys come from a cluster with another ID";
     if (selector.moment) selector.has_later_changes = false;  // a copy takes the whole state
   }
-  PINTLE_ASSIGN_OR_RETURN(const UndoScope scope,
+  PINTLE_ASSIGN_OR_RETURN(const undo::UndoScope scope,
                           ReadUndoScope(past, request, selector, nullptr, nullptr));
   std::vector<std::string>& warnings = report.plan.warnings = scope.warnings;
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<UndoChoice> choices,
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<undo::UndoChoice> choices,
                           PlanUndo(request, scope, warnings));
   const auto keys = std::make_shared<PlannedKeys>();
-  for (const UndoChoice& choice : choices) {
+  for (const undo::UndoChoice& choice : choices) {
     if (!scope.left_out.contains(choice.life->key))
-      (*keys)[choice.life->key] = {UndoRow::Of(choice), choice.version, choice.basis,
+      (*keys)[choice.life->key] = {undo::UndoRow::Of(choice), choice.version, choice.basis,
                                    choice.may_create};
   }
   if (!scope.left_out.empty()) {

@@ -8,15 +8,16 @@
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/undo/apply/blockers.h"
-#include "server/cli/undo/apply/object_planner.h"
-#include "server/cli/undo/apply/object_schedule.h"
-#include "server/cli/undo/apply/volume_plan.h"
+#include "server/cli/undo/terminal_console.h"
+#include "server/undo/apply/blockers.h"
+#include "server/undo/apply/object_planner.h"
+#include "server/undo/apply/object_schedule.h"
+#include "server/undo/apply/volume_plan.h"
 
 namespace pintle::server::cli {
 namespace {
 
-void WarnOfEndangeredVolumes(const ObjectPlan& objects, const LiveApi& api) {
+void WarnOfEndangeredVolumes(const undo::ObjectPlan& objects, const undo::LiveApi& api) {
   for (const auto& [name, volume] : objects.endangered_volumes) {
     PrintWarning(StrCat(
         "the volume ", name, " can still be saved. Its data is deleted after ", volume.claim,
@@ -27,7 +28,7 @@ void WarnOfEndangeredVolumes(const ObjectPlan& objects, const LiveApi& api) {
 }
 
 // A failure must not keep the other volumes from being saved, so it is noted in `unsaved`.
-Step RetainStep(const std::string& name, const std::string& old_policy, LiveApi& api,
+Step RetainStep(const std::string& name, const std::string& old_policy, undo::LiveApi& api,
                 const std::shared_ptr<std::string>& unsaved) {
   return {StrCat("set the reclaim policy of the volume ", name, " to Retain"),
           [name, old_policy, &api, unsaved] {
@@ -42,26 +43,31 @@ Step RetainStep(const std::string& name, const std::string& old_policy, LiveApi&
 
 }  // namespace
 
-absl::Status PlanObjectUndo(const std::shared_ptr<ObjectPlan>& objects, absl::Duration patience,
-                            LiveApi& api, UndoReport& report) {
+absl::Status PlanObjectUndo(const std::shared_ptr<undo::ObjectPlan>& objects,
+                            absl::Duration patience, undo::LiveApi& api, UndoReport& report) {
   PINTLE_RETURN_IF_ERROR(PlanObjects(*objects, api));
   WarnOfEndangeredVolumes(*objects, api);
-  std::vector<const UndoRow*> rows;
-  for (PlannedObject& each : objects->objects) {
+  std::vector<const undo::UndoRow*> rows;
+  for (undo::PlannedObject& each : objects->objects) {
     each.label = objects->Label(each.outline());
     rows.push_back(&each);
   }
+  report.heading = objects->heading;
+  report.misses_changes = objects->misses_changes;
   report.SetRows(std::move(rows), objects);
   report.PrintPlan();
   Plan& plan = report.plan;
   plan.warnings = objects->warnings;
-  const auto write = [objects, &api, patience] { return WriteObjects(*objects, api, patience); };
+  const auto write = [objects, &api, patience] {
+    return WriteObjects(*objects, api, TerminalConsole::OfProcess(), patience);
+  };
 
-  const auto count = std::ranges::count_if(objects->objects, &PlannedObject::needs_write);
+  const auto count = std::ranges::count_if(objects->objects, &undo::PlannedObject::needs_write);
   if (count == 0) return write();  // which only checks
   if (const std::string blockers = DescribeBlockers(*objects, api); !blockers.empty())
     Say(blockers + "\n");
-  if (std::ranges::count(objects->objects, UndoAction::kCreate, &PlannedObject::action) > 0)
+  if (std::ranges::count(objects->objects, undo::UndoAction::kCreate,
+                         &undo::PlannedObject::action) > 0)
     Say("What cannot return: UIDs, status, Events, ServiceAccount tokens, and whatever "
         "controllers\n"
         "have deleted outside the cluster.\n");

@@ -7,14 +7,14 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/cli/undo/live_api.h"
-#include "server/cli/undo/object_plan.h"
+#include "server/cli/undo/http_api.h"
+#include "server/undo/apply/object_plan.h"
 
 namespace pintle::server::cli {
 
 // Prints the plan, and waits for nothing. Its steps refer to `api`. `patience`: for webhooks, and
 // for a deletion to end.
-absl::Status PlanObjectUndo(const std::shared_ptr<ObjectPlan>& objects, absl::Duration patience,
-                            LiveApi& api, UndoReport& report);
+absl::Status PlanObjectUndo(const std::shared_ptr<undo::ObjectPlan>& objects,
+                            absl::Duration patience, undo::LiveApi& api, UndoReport& report);
 
 }  // namespace pintle::server::cli

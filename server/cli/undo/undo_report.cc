@@ -10,52 +10,43 @@
 #include "object/text.h"
 #include "server/activity/printable.h"
 #include "server/cli/core/report.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/past/history_output.h"
 
 namespace pintle::server::cli {
 namespace {
 
-std::string WordForAction(UndoAction action) {
+std::string WordForAction(undo::UndoAction action) {
   constexpr std::array kWords = {"create", "finish", "overwrite", "adopt", "delete",
                                  "keep",   "leave",  "fail",      "skip"};
   return kWords[static_cast<size_t>(action)];
 }
 
-bool IsReversed(const UndoRow& row) {
+bool IsReversed(const undo::UndoRow& row) {
   return !row.is_partial && row.result.ok() &&
-         (row.action == UndoAction::kKeep || row.action == UndoAction::kSkip);
+         (row.action == undo::UndoAction::kKeep || row.action == undo::UndoAction::kSkip);
 }
 
 }  // namespace
 
-UndoRow UndoRow::Of(const UndoChoice& choice) {
-  const bool is_left = !choice.why_left.empty();
-  return {.key = choice.life->key,
-          .revision = choice.revision,
-          .action = is_left              ? UndoAction::kLeave
-                    : choice.is_unwanted ? UndoAction::kDelete
-                                         : UndoAction::kCreate,
-          .note = is_left ? choice.why_left : choice.rest,
-          .conflicts = choice.conflicts,
-          .is_partial = !choice.rest.empty()};
-}
-
-void UndoReport::SetRows(std::vector<const UndoRow*> rows, std::shared_ptr<const void> storage) {
+void UndoReport::SetRows(std::vector<const undo::UndoRow*> rows,
+                         std::shared_ptr<const void> storage) {
   rows_ = std::move(rows);
   storage_ = std::move(storage);
-  for (const UndoRow* row : rows_) planned_.push_back(row->action);
+  for (const undo::UndoRow* row : rows_) planned_.push_back(row->action);
 }
 
-std::string UndoReport::Advice(const UndoRow& row, UndoAction action) const {
-  return action == UndoAction::kLeave && row.revision > 0 ? request_.Restore(row.key, row.revision)
-                                                          : "";
+std::string UndoReport::Advice(const undo::UndoRow& row, undo::UndoAction action) const {
+  return action == undo::UndoAction::kLeave && row.revision > 0
+             ? request_.Restore(row.key, row.revision)
+             : "";
 }
 
 void UndoReport::PrintPlan() const {
   TableRows cells = {{"ACTION", request_.selection.names_keys() ? "KEY" : "OBJECT", "NOTE"}};
-  std::vector<const UndoRow*> listed;
-  std::map<std::tuple<UndoAction, std::string, std::string>, int64_t> counts;
-  for (const UndoRow* row : rows_) {
+  std::vector<const undo::UndoRow*> listed;
+  std::map<std::tuple<undo::UndoAction, std::string, std::string>, int64_t> counts;
+  for (const undo::UndoRow* row : rows_) {
     if (!row->group.empty()) {
       ++counts[{row->action, row->group, row->note}];
       continue;
@@ -75,8 +66,8 @@ void UndoReport::PrintPlan() const {
        object::Split(rows_.empty() ? std::string_view() : table, '\n')) {
     StrAppend(&text, "\n", each);
     if (line++ == 0 || line - 2 >= listed.size()) continue;
-    const UndoRow& row = *listed[line - 2];
-    for (const FieldDifference& field : row.fields) StrAppend(&text, "\n    ", field.Text());
+    const undo::UndoRow& row = *listed[line - 2];
+    for (const undo::FieldDifference& field : row.fields) StrAppend(&text, "\n    ", field.Text());
     for (const auto& [path, note] : row.conflicts)
       StrAppend(&text, "\n    ", activity::PrintableWhole(path), ": ", note);
     if (const std::string command = Advice(row, row.action); !command.empty())
@@ -86,7 +77,7 @@ void UndoReport::PrintPlan() const {
 }
 
 int64_t UndoReport::CountUnreversed() const {
-  return std::ranges::count_if(rows_, [](const UndoRow* row) { return !IsReversed(*row); });
+  return std::ranges::count_if(rows_, [](const undo::UndoRow* row) { return !IsReversed(*row); });
 }
 
 std::string UndoReport::Summary(const std::string& after_writes) const {
@@ -102,12 +93,12 @@ std::string UndoReport::Summary(const std::string& after_writes) const {
 // Row by row, because one document of a large plan would take more memory than the plan.
 void UndoReport::AddToReport(const absl::Status& error) const {
   StreamReportList("objects", rows_.size(), [this](size_t i) {
-    const UndoRow& row = *rows_[i];
+    const undo::UndoRow& row = *rows_[i];
     nlohmann::json json = JsonOfKey(row.key, request_.selection.keys);
     json.update({{"action", WordForAction(planned_[i])},
                  {"note", row.note},
                  {"reversed", IsReversed(row)}});
-    for (const FieldDifference& field : row.fields) json["fields"].push_back(field.ToJson());
+    for (const undo::FieldDifference& field : row.fields) json["fields"].push_back(field.ToJson());
     if (!row.conflicts.empty()) json["conflicts"] = row.conflicts;
     if (const std::string command = Advice(row, planned_[i]); !command.empty())
       json["restore"] = command;

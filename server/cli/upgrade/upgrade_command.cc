@@ -72,7 +72,7 @@ absl::Status CheckWorkloadsOfMember(const Installation& member) {
     return Obstacle("the workloads were not checked: the member has no keyring for its API",
                     "Use --kubeconfig, or --skip-workloads.");
   }
-  PINTLE_ASSIGN_OR_RETURN(LiveApi api, ApiOfMember(member, "pintle-upgrade"));
+  PINTLE_ASSIGN_OR_RETURN(HttpApi api, ApiOfMember(member, "pintle-upgrade"));
   return CheckAllWorkloads(api);
 }
 
@@ -101,8 +101,8 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
   if (!member.ok() && context.member.names_one()) return member.status();
   if (!member.ok() && !has_kubeconfig) return context.FindMemberInsteadOf("--kubeconfig").status();
   // Its path is relative to this directory, which the check of the settings leaves.
-  std::optional<absl::StatusOr<LiveApi>> api;
-  if (has_kubeconfig) api.emplace(LiveApi::OfKubeconfig(kubeconfig));
+  std::optional<absl::StatusOr<HttpApi>> api;
+  if (has_kubeconfig) api.emplace(HttpApi::OfKubeconfig(kubeconfig));
 
   absl::Status settings;
   if (member.ok()) {

@@ -42,7 +42,7 @@ void CheckWorkload(const kube::Resource& resource, const nlohmann::json& item,
   }
 }
 
-absl::Status CheckWorkloads(LiveApi& api, const kube::Resource& resource,
+absl::Status CheckWorkloads(HttpApi& api, const kube::Resource& resource,
                             CheckedWorkloads& counts) {
   const std::string path = StrCat(resource.group.empty() ? "/api/" : "/apis/",
                                   resource.group_version(), "/", resource.plural, "?limit=100");
@@ -62,7 +62,7 @@ absl::Status CheckWorkloads(LiveApi& api, const kube::Resource& resource,
 
 }  // namespace
 
-absl::Status CheckAllWorkloads(LiveApi& api) {
+absl::Status CheckAllWorkloads(HttpApi& api) {
   CheckedWorkloads counts;
   std::vector<std::string> forbidden;
   for (const kube::Resource& resource : kube::AllResources()) {

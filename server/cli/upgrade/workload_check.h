@@ -7,6 +7,6 @@
 namespace pintle::server::cli {
 
 // Prints each workload that breaks a rule. An error if there is one, or if a kind cannot be listed.
-absl::Status CheckAllWorkloads(LiveApi& api);
+absl::Status CheckAllWorkloads(HttpApi& api);
 
 }  // namespace pintle::server::cli

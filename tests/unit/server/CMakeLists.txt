@@ -7,6 +7,7 @@ add_subdirectory(convert/takeover)
 add_subdirectory(replica)
 add_subdirectory(etcd)
 add_subdirectory(kube)
+add_subdirectory(undo)
 add_subdirectory(cli)
 
 pintle_test(server_tests SOURCES apiserver_flags_test.cc config_test.cc controllers_main_test.cc defaults_test.cc file_limits_test.cc http_access_test.cc logging_test.cc

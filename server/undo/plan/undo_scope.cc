@@ -1,0 +1,414 @@
+#include "server/undo/plan/undo_scope.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "base/advice.h"
+#include "base/shell_word.h"
+#include "base/status_macros.h"
+#include "object/dotted_path.h"
+#include "object/text.h"
+#include "server/activity/printable.h"
+#include "server/undo/history/object_changes.h"
+#include "server/undo/history/object_facts.h"
+#include "server/undo/plan/cascade.h"
+#include "server/undo/plan/object_rules.h"
+
+namespace pintle::server::undo {
+namespace {
+
+class UndoScopeReader {
+ public:
+  UndoScopeReader(const Past& past, const UndoRequest& request, const Selector& selector,
+                  const ObjectDecoder* decoder)
+      : past_(past),
+        request_(request),
+        selection_(request.selection),
+        selector_(selector),
+        decoder_(decoder),
+        scope_{selector, std::make_unique<Lives>(past.changes(), decoder, selector,
+                                                 selector.has_later_changes ? INT64_MAX : 0)},
+        lives_(*scope_.lives) {}
+
+  absl::StatusOr<UndoScope> Run(const ReadLiveObject& live) {
+    PINTLE_ASSIGN_OR_RETURN(newest_, past_.RevisionAt({}));
+    PINTLE_RETURN_IF_ERROR(selector_.moment ? ReadTarget() : ReadWindow());
+    if (decoder_ != nullptr) {
+      PINTLE_RETURN_IF_ERROR(ReadReleases());
+      if (request_.deletes_created)
+        PINTLE_RETURN_IF_ERROR(FollowDependents(&Life::creation, newest_));
+      PINTLE_RETURN_IF_ERROR(ReadNeeded());
+      if (!selector_.has_later_changes) ObserveAccess(live);
+    }
+    NoteMissing(lives_.extent());
+    scope_.misses_changes |= selector_.is_behind && selector_.moment;
+    // The plan does not need the files before the start.
+    if (selector_.moment) SuggestEarlierDeletions().IgnoreError();
+    return std::move(scope_);
+  }
+
+ private:
+  void NoteMissing(const archive::Extent& extent) {
+    for (std::string& note : NotesOnMissingChanges(extent)) {
+      if (std::ranges::count(scope_.warnings, note) == 0)
+        scope_.warnings.push_back(std::move(note));
+      scope_.misses_changes = true;
+    }
+  }
+
+  absl::StatusOr<archive::Values> DependentsOf(const std::vector<const Life*>& roots,
+                                               const ReadValues& read) {
+    PINTLE_ASSIGN_OR_RETURN(Dependents found,
+                            ReadDependents(roots, selection_.keys, *decoder_, read));
+    if (const size_t count = found.unreadable.size(); count > 0) {
+      scope_.misses_changes = true;
+      scope_.warnings.push_back(
+          StrCat("left out: ", std::string(found.unreadable.front().message()),
+                 count > 1 ? StrCat("; likewise ", count - 1, " more") : ""));
+    }
+    return std::move(found.values);
+  }
+
+  absl::Status CheckIsPlain(std::string_view key, std::string_view value) const {
+    const std::string_view prefix = EtcdPrefixOf(key, value);
+    if (prefix.empty() && !value.starts_with(std::string_view("k8s\0", 4)) &&
+        !key.starts_with(kObjectsPrefix) && !key.starts_with(selection_.keys.prefix()))
+      return absl::OkStatus();
+    const bool is_other =
+        !prefix.empty() && ObjectKeys(prefix).prefix() != selection_.keys.prefix();
+    return base::Obstacle(
+        request_.target().text() + " includes Kubernetes objects, whose old UIDs must not return",
+        StrCat("Use a longer prefix, or name the objects as TYPE/NAME",
+               is_other ? " with --etcd-prefix " + base::ShellWord(prefix) : "", "."));
+  }
+
+  // Under the target's prefix, or in the namespace that it is.
+  bool IsInside(std::string_view key) const {
+    const Target& target = request_.target();
+    if (decoder_ == nullptr) return target.Matches(key);
+    const std::optional<ObjectKey> object = selection_.keys.Parse(key);
+    return object && target.is_namespace() && object->name_space == target.name() &&
+           !IsNoiseByKey(*object);
+  }
+
+  absl::Status ReadTarget() {
+    const Target& target = request_.target();
+    const auto read = [this](const archive::KeyFilter& keys) {
+      return past_.ValuesAt(*selector_.moment, keys);
+    };
+    PINTLE_ASSIGN_OR_RETURN(archive::Values values,
+                            read([&](std::string_view key) { return target.Matches(key); }));
+    if (values.empty()) {
+      const std::string state = DescribeState(selector_.after, selector_.time);
+      if (decoder_ == nullptr)
+        return absl::NotFoundError(StrCat("at ", state, ", nothing matches ", target.text()));
+      return base::WithAdvice(
+          absl::NotFoundError(StrCat(target.text(), " did not exist at ", state)),
+          OtherPrefixesAdvice(past_, selection_.keys));
+    }
+    for (const auto& [key, pair] : values) {
+      scope_.members.insert(key);
+      if (decoder_ == nullptr) PINTLE_RETURN_IF_ERROR(CheckIsPlain(key, pair.value));
+    }
+    if (target.is_single()) scope_.named_key = values.begin()->first;
+    if (decoder_ != nullptr) {
+      PINTLE_RETURN_IF_ERROR(CheckOneMatches(scope_.members));
+      PINTLE_ASSIGN_OR_RETURN(archive::Values dependents,
+                              DependentsOf({&lives_.Begin(values.begin()->second)}, read));
+      values.merge(dependents);
+    }
+    archive::KeySet followed;
+    for (; !values.empty(); values.erase(values.begin())) {
+      const Life& life = lives_.Begin(values.begin()->second);
+      scope_.members.insert(life.key);
+      if (!life.first->is_skipped) followed.insert(life.key);
+    }
+    return selector_.has_later_changes ? FollowMembers(std::move(followed)) : absl::OkStatus();
+  }
+
+  // A busy key is in every file, so only those are followed whose changes can alter the plan.
+  absl::Status FollowMembers(archive::KeySet followed) {
+    const bool is_whole = !selection_.names_authors();
+    if (decoder_ == nullptr && !scope_.named_key.empty() && is_whole) return absl::OkStatus();
+    if (decoder_ != nullptr && selector_.deleter) return lives_.Follow(std::move(followed));
+    const auto is_wanted = [&](std::string_view key) {
+      return followed.contains(key) || IsInside(key);
+    };
+    PINTLE_ASSIGN_OR_RETURN(archive::Values now,
+                            request_.target().is_single() && !request_.target().is_namespace()
+                                ? past_.changes().ValuesOf(newest_, followed)
+                                : past_.changes().ValuesAt(newest_, is_wanted));
+    for (; !now.empty(); now.erase(now.begin())) {
+      const auto& [key, pair] = *now.begin();
+      const VersionPtr version = LifeVersion::Of(pair, decoder_);
+      if (!scope_.members.contains(key)) {
+        // It was created since, which only --at selects.
+        if (!request_.at || version->is_skipped ||
+            (decoder_ == nullptr && !CheckIsPlain(key, pair.value).ok()))
+          continue;
+        scope_.members.insert(key);
+        followed.insert(key);
+      } else if (pair.create_revision <= selector_.after && !version->is_being_deleted &&
+                 ((is_whole &&
+                   (key == scope_.named_key || (decoder_ == nullptr && !request_.overwrites))) ||
+                  version->content == lives_.Of(key).front().first->content)) {
+        followed.erase(key);
+      }
+    }
+    return lives_.Follow(std::move(followed));
+  }
+
+  absl::Status ReadWindow() {
+    archive::KeySet keys;
+    std::set<std::string> prefixes;
+    int64_t without_author = 0;
+    const auto is_wanted = [&](std::string_view key) {
+      const std::optional<ObjectKey> object = selection_.keys.Parse(key);
+      if (object ? IsNoiseByKey(*object) : selection_.keys.IsServerRecord(key)) return false;
+      // An owner is in its dependent's namespace, or in none.
+      return selection_.MatchesKey(key) ||
+             (object && decoder_ != nullptr &&
+              (object->name_space.empty() || selection_.IsInNamespace(*object) ||
+               std::ranges::any_of(selection_.targets, &Target::may_be_cluster_scoped)));
+    };
+    const auto note = [&](const archive::Change& change) {
+      const std::string_view key = change.pair.key;
+      const ChangeAuthor author(change.author);
+      const bool is_selected = selector_.Selects(change.id.revision.main, author);
+      const bool is_object = selection_.keys.Parse(key).has_value();
+      // On the etcd port, an object's author is usually kube-apiserver.
+      const bool is_unknown = author.role() == AuthorRole::kUnknown ||
+                              (is_object && author.source == ChangeAuthor::Source::kEtcdApi);
+      if (is_unknown && is_object == (decoder_ != nullptr) && selection_.MatchesKey(key))
+        ++without_author;
+      const std::string_view prefix =
+          is_object || decoder_ == nullptr
+              ? ""
+              : EtcdPrefixOf(key,
+                             change.id.tombstone ? std::nullopt : std::optional(change.pair.value));
+      if (!prefix.empty()) {
+        prefixes.emplace(prefix);
+      } else if (is_object != (decoder_ != nullptr)) {
+        if (is_selected) scope_.left_out.emplace(key);
+      } else if (is_selected || (is_object && change.id.tombstone && !keys.empty())) {
+        keys.emplace(key);  // any deleted object may turn out to be a dependent
+      }
+      return absl::OkStatus();
+    };
+    PINTLE_ASSIGN_OR_RETURN(
+        const archive::Extent extent,
+        past_.changes().ReadChanges({is_wanted, selector_.after, selector_.until}, note));
+    NoteMissing(extent);
+    if (!prefixes.empty()) scope_.warnings.push_back(OtherPrefixesAdvice(prefixes));
+    if (without_author > 0 && !selection_.authors.empty()) {
+      scope_.warnings.push_back(
+          StrCat("changes whose authors are unknown: ", without_author,
+                 ". To reverse everyone's changes, run: ", request_.Again({"--by"}, "")));
+    }
+    PINTLE_RETURN_IF_ERROR(lives_.Follow(std::move(keys)));
+    // Controllers may not have reached all dependents by the window's end.
+    if (decoder_ != nullptr)
+      return FollowDependents(&Life::deletion, std::min(selector_.until, newest_));
+    for (const auto& [key, lives] : lives_.by_key()) {
+      const absl::Status is_plain =
+          CheckIsPlain(key, Str(lives.front().first->object.Unpack(), "value"));
+      if (!is_plain.ok() && !request_.target().key().empty()) return is_plain;
+      if (!is_plain.ok()) scope_.left_out.insert(key);
+    }
+    return absl::OkStatus();
+  }
+
+  // Of the lives in which that write is selected, as they were at `revision`.
+  absl::Status FollowDependents(std::optional<Life::Write> Life::*write, int64_t revision) {
+    std::vector<const Life*> roots;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      for (const Life& life : lives) {
+        if (life.*write && (life.*write)->is_selected) roots.push_back(&life);
+      }
+    }
+    const auto read = [&](const archive::KeyFilter& keys) {
+      return past_.changes().ValuesAt(revision, keys);
+    };
+    archive::KeySet keys;
+    PINTLE_ASSIGN_OR_RETURN(archive::Values dependents, DependentsOf(roots, read));
+    for (; !dependents.empty(); dependents.erase(dependents.begin()))
+      keys.insert(dependents.begin()->first);
+    return lives_.Follow(std::move(keys));
+  }
+
+  // Without those that went with a lease.
+  absl::StatusOr<archive::KeySet> KeysDeletedIn(const archive::ChangeQuery& query) const {
+    archive::KeySet keys;
+    const auto note = [&](const archive::Change& change) {
+      if (change.is_time_known &&
+          replica::DecodeAuthor(change.author).source < ChangeAuthor::Source::kLeaseRevocation)
+        keys.emplace(change.pair.key);
+      return true;
+    };
+    PINTLE_RETURN_IF_ERROR(
+        past_.changes().ReadBackward(query, /*only_deletions=*/true, note).status());
+    return keys;
+  }
+
+  // All records of the known releases: an uninstall marks only the newest.
+  absl::Status FollowRecords() {
+    const auto stem = [](std::string_view key) { return key.substr(0, key.rfind(".v")); };
+    archive::KeySet stems;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      if (!lives.back().last->helm_status.empty()) stems.emplace(stem(key));
+    }
+    if (stems.empty() || !selector_.has_later_changes) return absl::OkStatus();
+    archive::KeySet keys;
+    const auto note = [&](const archive::Change& change) {
+      keys.emplace(change.pair.key);
+      return absl::OkStatus();
+    };
+    const auto is_record = [&](std::string_view key) { return stems.contains(stem(key)); };
+    PINTLE_RETURN_IF_ERROR(
+        past_.changes().ReadChanges({is_record, selector_.after}, note).status());
+    if (request_.at && request_.target().is_namespace())
+      scope_.members.insert(keys.begin(), keys.end());
+    return lives_.Follow(std::move(keys));
+  }
+
+  // A release's objects may be anywhere.
+  absl::Status ReadReleases() {
+    PINTLE_RETURN_IF_ERROR(FollowRecords());
+    const auto is_wanted = [&](std::string_view key) {
+      const std::optional<ObjectKey> object = selection_.keys.Parse(key);
+      return object && !IsNoiseByKey(*object);
+    };
+    archive::ChangeQuery query{is_wanted, INT64_MAX, 0};
+    for (const auto& [key, lives] : lives_.by_key()) {
+      for (const Life& life : lives) {
+        if (life.uninstalled == 0 || !life.deletion) continue;
+        query = {is_wanted, std::min(query.after, life.deletion->revision),
+                 std::max(query.through, life.uninstalled)};
+      }
+    }
+    if (query.through == 0) return absl::OkStatus();
+    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, KeysDeletedIn(query));
+    return lives_.Follow(std::move(keys));
+  }
+
+  // Namespaces, CRDs and volumes.
+  absl::Status ReadNeeded() {
+    archive::KeySet needed;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      for (std::string& container : ContainersOf(selection_.keys, key))
+        needed.insert(std::move(container));
+      for (const Life& life : lives) needed.insert(VolumeKeyOf(selection_.keys, life.last->object));
+    }
+    needed.erase("");
+    if (selector_.has_later_changes || needed.empty()) return lives_.Follow(std::move(needed));
+    PINTLE_ASSIGN_OR_RETURN(const archive::Values values,
+                            past_.ValuesAt(*selector_.moment, [&](std::string_view key) {
+                              return needed.contains(key);
+                            }));
+    for (const auto& [key, pair] : values) lives_.Begin(pair);
+    return absl::OkStatus();
+  }
+
+  // Without later changes, only the cluster shows whether a binding went with something else.
+  void ObserveAccess(const ReadLiveObject& live) {
+    const Cascade cascade(lives_, selection_.keys);
+    archive::KeySet keys;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      const Life& life = lives.front();
+      if (!life.last->helm_status.empty()) keys.insert(key);
+      if (!life.last->grants_access) continue;
+      for (const Life* each : cascade.Ancestry(life, /*with_releases=*/false))
+        keys.insert(each->key);
+    }
+    for (const std::string& key : keys) {
+      const LifeVersion& version = *lives_.Of(key).front().last;
+      const bool is_grant = version.grants_access && key != scope_.named_key;
+      const absl::StatusOr<nlohmann::json> now =
+          version.problem.ok() ? live(version) : version.problem;
+      if (!now.ok() && !is_grant) continue;
+      lives_.Observe(key, now.value_or(nlohmann::json()),
+                     {.revision = selector_.after + (is_grant ? 2 : 1),
+                      .is_selected = !is_grant || !selection_.names_authors()});
+    }
+  }
+
+  // A pause splits what the operator saw as one deletion. So does `kubectl delete -f` with the
+  // namespace last.
+  absl::Status SuggestEarlierDeletions() {
+    const Target& target = request_.target();
+    if ((target.is_single() && !target.is_namespace()) ||
+        selector_.time == absl::InfiniteFuture() || past_.is_backup())
+      return absl::OkStatus();
+    Selector earlier{selection_};
+    PINTLE_ASSIGN_OR_RETURN(earlier.after,
+                            past_.RevisionAt({.time = selector_.time - absl::Minutes(1)}));
+    // However slow the deletion of a prefix was, it began after the last write of its keys.
+    const bool is_burst = decoder_ == nullptr && selector_.deleter;
+    int64_t written = 0;
+    for (const auto& [key, lives] : lives_.by_key())
+      written = std::max(written, lives.front().deletion ? lives.front().first->mod_revision : 0);
+    if (is_burst && written > 0) earlier.after = std::min(earlier.after, written);
+    if (decoder_ != nullptr)
+      earlier.after =
+          std::max(earlier.after, lives_.Of(scope_.named_key).front().first->create_revision);
+    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys,
+                            KeysDeletedIn({[&](std::string_view key) { return IsInside(key); },
+                                           earlier.after, selector_.after}));
+    Lives before(past_.changes(), decoder_, earlier, selector_.after);
+    PINTLE_RETURN_IF_ERROR(before.Follow(std::move(keys)));
+    std::multimap<int64_t, std::string> missed;
+    for (const auto& [key, lives] : before.by_key()) {
+      const Life& life = lives.back();
+      if (!life.deletion || scope_.members.contains(key) || life.last->lease ||
+          !life.last->problem.ok() || life.last->is_skipped)
+        continue;
+      missed.emplace(life.deletion->revision, decoder_ == nullptr ? activity::Printable(key)
+                                                                  : LabelOf(life.last->outline()));
+    }
+    if (missed.empty()) return absl::OkStatus();
+    scope_.misses_changes |= is_burst;
+    scope_.warnings.push_back(
+        StrCat(missed.begin()->second,
+               missed.size() > 1 ? StrCat(" and ", missed.size() - 1, " more") : "",
+               " had been deleted before. To include that, run: ",
+               request_.Again({"--at", "--by"}, StrCat("--at ", missed.begin()->first - 1))));
+    return absl::OkStatus();
+  }
+
+  const Past& past_;
+  const UndoRequest& request_;
+  const Selection& selection_;
+  const Selector& selector_;
+  const ObjectDecoder* const decoder_;
+  int64_t newest_ = 0;
+  UndoScope scope_;
+  Lives& lives_;
+};
+
+}  // namespace
+
+absl::StatusOr<UndoScope> ReadUndoScope(const Past& past, const UndoRequest& request,
+                                        Selector& selector, const ObjectDecoder* decoder,
+                                        const ReadLiveObject& live) {
+  absl::StatusOr<UndoScope> scope = UndoScopeReader(past, request, selector, decoder).Run(live);
+  if (!request.at || !selector.has_later_changes || !absl::IsDataLoss(scope.status())) return scope;
+  // The state itself may be intact.
+  selector.has_later_changes = false;
+  absl::StatusOr<UndoScope> alone = UndoScopeReader(past, request, selector, decoder).Run(live);
+  if (alone.ok())
+    alone->warnings.push_back("cannot tell what others have changed since: " +
+                              std::string(scope.status().message()));
+  return alone;
+}
+
+std::string VolumeKeyOf(const ObjectKeys& keys, const PackedObject& object) {
+  if (!IsKind(object.outline(), "PersistentVolumeClaim")) return "";
+  const std::string name(Str(object.Unpack(), "spec.volumeName"));
+  return name.empty() ? "" : keys.KeyOf({"persistentvolumes", "", name});
+}
+
+}  // namespace pintle::server::undo
