@@ -7,11 +7,11 @@ set(split_pintle_member "^server/storage/" "/replica/(peers|member|timelines|rec
 set(split_pintle_etcd_cold "^server/(etcd|metrics)/")
 set(split_pintle_kube "/kube/(handlers|meta|flowcontrol|request)/" "/kube/(storage|selection|registry|response|subresources)/")
 set(split_pintle_kube_cold "/kube/(admission|authentication|authorization|webhook)/")
+set(split_pintle_process_cold "/(webui|config|keyring)/")
 set(split_pintle_server_cold
   "/cli/(past|undo|salvage|inspect)/"
   "/cli/(backup|certs|chart|cluster|member|status|upgrade)/"
-  "(webui|config|keyring|cli/core|cli/host)/"
-  "/cli/")
+  "/cli/(core|host|client|command)/|/process/")
 
 set(split_replica_test "/replica/[a-h][^/]*$" "/replica/[i-p][^/]*$")
 set(split_kube_test "/kube/handlers/" "/kube/(admission|allocator|apiextensions)/")

@@ -1,5 +1,5 @@
-# Seven libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
-# sources to one library (cmake/Targets.cmake).
+# Each library is built on earlier ones. The directories are in the order of their layers, and each adds its
+# sources to a library (cmake/Targets.cmake).
 
 # A member without an API. The ThreadSanitizer tests need no more than this.
 add_subdirectory(storage)
@@ -36,10 +36,15 @@ pintle_library(pintle_kube
 add_subdirectory(undo)
 pintle_library(pintle_undo DEPS pintle_archive pintle_model PRIVATE_DEPS pintle_kube)
 
-# The process: web UI, configuration, startup and commands.
 add_subdirectory(process)
 add_subdirectory(cli)
-pintle_library(pintle_server
+# The store as a process: flags, startup, the web UI and Server. It must not depend on the Kubernetes API, the object model or
+# the controllers, which the link of tests/e2e/store_only.cc proves.
+pintle_library(pintle_process
   COLD server.cc
-  DEPS pintle_kube pintle_health pintle_undo pintle_controllers spdlog::spdlog
+  DEPS pintle_health pintle_object spdlog::spdlog
+  PRIVATE_DEPS pintle_asio)
+# The rest of `pintle`: the Kubernetes API's place in the process, and the commands.
+pintle_library(pintle_server
+  DEPS pintle_process pintle_kube pintle_undo pintle_controllers
   PRIVATE_DEPS pintle_asio CLI11::CLI11)

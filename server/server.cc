@@ -13,17 +13,14 @@
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "net/client/http_pool.h"
-#include "net/io/guarded_executor.h"
 #include "net/io/listen.h"
 #include "net/io/upload_queue.h"
 #include "net/server.h"
-#include "net/tls/handshake_queue.h"
 #include "server/etcd/etcd_face.h"
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/http_access.h"
 #include "server/etcd/version.h"
-#include "server/kube/kube_face.h"
 #include "server/metrics/archive_metrics.h"
 #include "server/metrics/metrics.h"
 #include "server/process/certificate_metrics.h"
@@ -33,32 +30,26 @@
 #include "server/process/member_token_gate.h"
 #include "server/process/planned_stop.h"
 #include "server/process/process_host.h"
-#include "server/process/startup/api_options.h"
 #include "server/process/startup/archiving.h"
-#include "server/process/startup/encryption_file.h"
 #include "server/process/startup/etcd_files.h"
 #include "server/process/startup/file_limits.h"
 #include "server/process/startup/founding.h"
 #include "server/process/startup/grown_marker.h"
+#include "server/process/startup/keyring_certificates.h"
 #include "server/process/startup/keyring_check.h"
 #include "server/process/startup/listeners.h"
 #include "server/process/startup/membership.h"
 #include "server/process/startup/memory_limits.h"
-#include "server/process/startup/reloader.h"
 #include "server/process/startup/request_log.h"
 #include "server/process/startup/tls_policies.h"
-#include "server/process/webui/api_pages.h"
 #include "server/process/webui/client_pages.h"
 #include "server/process/webui/overview.h"
 #include "server/replica/member/replica_node.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/storage/background_thread.h"
 #include "server/storage/layout.h"
 
 namespace pintle::server {
 namespace {
-
-constexpr int kApiWorkers = 2;
 
 // Deadlines of a stop, not counting FinishEtcdCalls: after kHandedOverBy, waiting requests get
 // their responses, and then streams are closed. What is left is to end threads and to flush the
@@ -192,6 +183,18 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   return options;
 }
 
+void LimitMemory(const MemoryLimits& memory, replica::MemberOptions& member) {
+  member.store.value_cache_bytes = memory.value_cache;
+  member.store.memory_limit_bytes = static_cast<int64_t>(memory.total);
+  member.hub.window_bytes = memory.watch_window;
+  member.retention.max_large_store_bytes = memory.catch_up_log;
+}
+
+// Empty if no certificate needs it.
+absl::StatusOr<std::string> ServiceAddressOf(const Config& config, const KubernetesApi* api) {
+  return api == nullptr || config.keyring.empty() ? std::string() : api->ServiceAddressOf(config);
+}
+
 // Null without a keyring.
 absl::StatusOr<std::shared_ptr<MemberTokenGate>> TokenGateOf(const Config& config) {
   if (config.keyring.empty()) return nullptr;
@@ -298,7 +301,6 @@ void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
 
 // Destroyed from the bottom: listeners first, then what they call.
 struct Server::Impl {
-  std::shared_ptr<net::Executor> api_tasks;
   std::shared_ptr<OwnFacts> facts;
   Reporter reporter;
   std::shared_ptr<activity::Activity> activity;
@@ -307,30 +309,23 @@ struct Server::Impl {
   bool has_hanging_archiver = false;
   CertificateMetrics certificate_metrics;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
-  std::unique_ptr<kube::KubeFace> kube_face;
+  std::unique_ptr<KubernetesApi> api;             // null: the member does not serve it
   std::unique_ptr<etcd::CleanPaths> clean_paths;  // before the face's HTTP, and before metrics_only
   std::unique_ptr<etcd::CleanPaths> clean_metrics_paths;
   std::unique_ptr<etcd::HttpAccess> client_access;
   std::unique_ptr<etcd::MetricsOnly> metrics_only;
   etcd::NoHttp no_http;
   net::GrpcRouter router;
-  std::unique_ptr<net::Executor::Timer> renewal;    // of certificates; on the first I/O thread
-  std::shared_ptr<EncryptionFile> encryption_file;  // null: nothing is encrypted
-  Reloader reloader;                                // on the first thread of the API
+  std::unique_ptr<net::Executor::Timer> renewal;  // of certificates; on the first I/O thread
   std::unique_ptr<net::IoThreads> io;
-  std::unique_ptr<net::IoThreads> api_io;
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
-  std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes and OpenAPI
-  std::unique_ptr<net::IoThreads> api_handshakes;
   std::unique_ptr<webui::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<webui::ClientPages> client_pages;
-  std::unique_ptr<webui::ApiPages> api_pages;
-  bool serves_page_to_anybody = true;
   std::unique_ptr<net::Server> clients;
   std::unique_ptr<net::Server> metrics;
   std::unique_ptr<net::Server> client_http;  // with --listen-client-http-urls
-  std::unique_ptr<net::Server> api;
   TlsPolicies tls;
+  std::string service_address;  // for the certificates of the keyring
   MemoryLimits memory;
   std::atomic<bool> is_draining = false;
   absl::Duration election_timeout;
@@ -339,44 +334,29 @@ struct Server::Impl {
   bool Published() const;
   metrics::MetricsSources Sources(const Config& config);
   absl::Status StartFaces(const Config& config);
-  void AddApiMetrics(const std::string& name, metrics::Page& metrics_page) const;
   void MakePage(const Config& config);
   absl::Status StartListeners(const Config& config);
   void RenewCertificates(std::shared_ptr<const Config> config, absl::Time checked);
 };
 
 metrics::MetricsSources Server::Impl::Sources(const Config& config) {
-  return {
-      .member = node->member(),
-      .counters = node->member().counters(),
-      .face = etcd_face->counters(),
-      .methods = router,
-      .log = [this] { return LogFactsOf(node->member()); },
-      .peers = [this] { return node->member().peer_stats(); },
-      .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
-      .unreadable_guard_rejections =
-          [this] { return kube_face == nullptr ? 0 : kube_face->unreadable_guard_rejections(); },
-      .space = [this] { return node->member().space_report(); },
-      .quota_bytes = QuotaOf(config),
-      .extensive = config.metrics == "extensive"};
-}
-
-void Server::Impl::AddApiMetrics(const std::string& name, metrics::Page& metrics_page) const {
-  metrics::AddProcess(metrics_page);
-  reloader.AddMetrics(name, metrics_page);
-  const replica::Member& member = node->member();
-  metrics_page.Gauge("apiserver_storage_size_bytes",
-                     "The size of the store's files, or the size in use if that is larger.",
-                     std::max(static_cast<double>(member.recent_store_disk_bytes()),
-                              static_cast<double>(member.status().db_size_bytes)),
-                     {{"storage_cluster_id", "etcd-0"}});
+  return {.member = node->member(),
+          .counters = node->member().counters(),
+          .face = etcd_face->counters(),
+          .methods = router,
+          .log = [this] { return LogFactsOf(node->member()); },
+          .peers = [this] { return node->member().peer_stats(); },
+          .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
+          .unreadable_guard_rejections =
+              [this] { return api == nullptr ? 0 : api->unreadable_guard_rejections(); },
+          .space = [this] { return node->member().space_report(); },
+          .quota_bytes = QuotaOf(config),
+          .extensive = config.metrics == "extensive"};
 }
 
 void Server::Impl::MakePage(const Config& config) {
   const std::vector<Url>& api_urls = config.api_listen_urls;
-  const std::vector<std::string> names = NamesOf(config);
-  const bool api_has_page =
-      kube_face != nullptr && !api_urls.empty() && !config.api.is_from_kube_apiserver;
+  const bool api_has_page = api != nullptr && !config.api.is_from_kube_apiserver;
   overview = std::make_unique<webui::Overview>(
       webui::OverviewOptions{
           .sources = Sources(config),
@@ -386,21 +366,13 @@ void Server::Impl::MakePage(const Config& config) {
           .peer_tls = tls.peers,
           .api_port = api_has_page ? api_urls.front().port : uint16_t{0},
           .api_secure = api_has_page && api_urls.front().tls(),
-          .api_responses = kube_face == nullptr ? nullptr : &kube_face->response_totals(),
+          .api_responses = api == nullptr ? nullptr : &api->response_totals(),
           .activity = activity,
           .ask_member = std::bind_front(&replica::Member::AskActivity, &node->member())},
       io->executor(0));
   *reporter = overview.get();
   client_pages = std::make_unique<webui::ClientPages>(
-      *overview, names, api_has_page && KnowsUsers(config), *client_access);
-  if (kube_face == nullptr || config.api.is_from_kube_apiserver) return;
-  api_pages = std::make_unique<webui::ApiPages>(
-      *overview,
-      webui::ApiPages::Options{.knows_users = KnowsUsers(config),
-                               .allows_anonymous = serves_page_to_anybody,
-                               .names = names,
-                               .tls = tls.api},
-      *kube_face, kube_face->local_copy());
+      *overview, NamesOf(config), api_has_page && KnowsUsers(config), *client_access);
 }
 
 absl::Status Server::Impl::StartFaces(const Config& config) {
@@ -442,36 +414,12 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);
-  if (config.api_listen_urls.empty()) return absl::OkStatus();
-  AddApiFiles(config, kube_face, reloader);
-  if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload) {
-    reloader.Add(
-        "the encryption configuration", config.api.encryption_provider_config,
-        [this] { return encryption_file->Reload(); }, "encryption");
-    // It may have changed while the store opened. The reloader waits for a new KMS plugin.
-    if (absl::Status loaded = encryption_file->Reload();
-        !loaded.ok() && !absl::IsUnavailable(loaded))
-      return loaded;
-  }
-  PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
-  if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
-  for (const auto& each : kube_options.admission.manifest_directories)
-    reloader.Add("static admission manifests", each.second,
-                 [this, plugin = each.first] { return kube_face->ReloadManifests(plugin); });
-  serves_page_to_anybody = kube_options.authentication.AllowsAnonymous("/");
-  kube_options.connections = connections;
-  kube_options.records_authors = archiving.thread != nullptr;
-  kube_options.add_process_metrics = std::bind_front(&Impl::AddApiMetrics, this, config.name);
-  kube_options.activity = activity;
-  kube_options.flow.limits = memory.api_clients;
-  kube_options.derived_cache_bytes = memory.derived_cache;
-  kube_options.index_bytes = memory.indexes;
-  api_workers = std::make_unique<net::IoThreads>(kApiWorkers + 1);
-  kube_options.openapi_worker = &api_workers->executor(kApiWorkers);
-  for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
-  PINTLE_ASSIGN_OR_RETURN(kube_face,
-                          kube::KubeFace::Create(node->member(), std::move(kube_options)));
-  return absl::OkStatus();
+  if (api == nullptr) return absl::OkStatus();
+  return api->Start(config, {.member = node->member(),
+                             .memory = memory,
+                             .connections = connections,
+                             .activity = activity,
+                             .records_authors = archiving.thread != nullptr});
 }
 
 absl::Status Server::Impl::StartListeners(const Config& config) {
@@ -518,26 +466,12 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   PINTLE_RETURN_IF_ERROR(ListenOn(*clients, config.listen_client_urls, tls.clients));
   PINTLE_RETURN_IF_ERROR(ListenOn(*client_http, config.listen_client_http_urls, tls.clients));
   PINTLE_RETURN_IF_ERROR(ListenOn(*metrics, config.listen_metrics_urls, tls.clients));
-  if (kube_face == nullptr) return absl::OkStatus();
-  kube_face->ConfigureListener(options);
-  options.goaway_chance = config.api.goaway_chance;
-  api_handshakes = std::make_unique<net::IoThreads>(io_threads);
-  for (int i = 0; i < io_threads; ++i) {
-    // When the clients of a failed member arrive, those that are connected get the cores first.
-    api_handshakes->executor(i).Post([] { storage::WorkInBackground("handshakes"); });
-    options.handshake_queues.push_back(
-        std::make_shared<net::HandshakeQueue>(api_handshakes->executor(i)));
-  }
-  // Its documents take long: raft does not wait for them.
-  api_io = std::make_unique<net::IoThreads>(io_threads);
-  api = std::make_unique<net::Server>(
-      *api_io, options, nullptr,
-      api_pages != nullptr ? static_cast<net::HttpHandler&>(*api_pages) : *kube_face);
-  PINTLE_RETURN_IF_ERROR(ListenOn(*api, config.api_listen_urls, tls.api));
-  api_tasks = std::make_shared<net::BackgroundExecutor>(api_io->executor(0), "an API server task");
-  kube_face->KeepUp(*api_tasks);
-  reloader.Start(*api_tasks);
-  return absl::OkStatus();
+  if (api == nullptr) return absl::OkStatus();
+  return api->Listen(config, {.options = std::move(options),
+                              .io_threads = io_threads,
+                              .tls = tls.api,
+                              .overview = *overview,
+                              .names = NamesOf(config)});
 }
 
 // Listeners read the files again by themselves. Certificates expire by the wall clock, so a step
@@ -548,8 +482,8 @@ void Server::Impl::RenewCertificates(std::shared_ptr<const Config> config, absl:
     const absl::Time now = absl::Now();
     if (now >= checked && now < checked + absl::Hours(12))
       return RenewCertificates(config, checked);
-    node->member().RunInBackground([config] {
-      absl::Status kept = KeepCertificates(*config);
+    node->member().RunInBackground([config, address = service_address] {
+      absl::Status kept = KeepKeyringCertificates(*config, address);
       kept.Update(RenewSelfSigned(*config));
       if (kept.ok()) return;
       Log(spdlog::level::err, "failed to renew certificates",
@@ -566,23 +500,25 @@ Server::~Server() {
   if (impl_->has_hanging_archiver) std::ignore = impl_.release();  // the process is about to end
 }
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool is_unattended,
-                                                      MustStop must_stop, Wait wait) {
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config,
+                                                      std::unique_ptr<KubernetesApi> api,
+                                                      bool is_unattended, MustStop must_stop,
+                                                      Wait wait) {
+  if (api == nullptr) PINTLE_RETURN_IF_ERROR(CheckNoApiSettings(config));
   const FileLimits files = RaiseFileLimit();
   PINTLE_RETURN_IF_ERROR(CheckKeyringFitsData(config));
   const absl::Time checked = absl::Now();
-  PINTLE_RETURN_IF_ERROR(KeepCertificates(config));
+  PINTLE_ASSIGN_OR_RETURN(std::string service_address, ServiceAddressOf(config, api.get()));
+  PINTLE_RETURN_IF_ERROR(KeepKeyringCertificates(config, service_address));
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
-  PINTLE_ASSIGN_OR_RETURN(
-      std::shared_ptr<EncryptionFile> encryption,
-      EncryptionFile::Open(config.api.encryption_provider_config, config.api.host_paths));
-  if (encryption != nullptr && !config.api_listen_urls.empty()) encryption->PrepareWrites();
+  PINTLE_ASSIGN_OR_RETURN(EncryptionProbe encryption,
+                          api == nullptr ? EncryptionProbe() : api->Prepare(config));
   PINTLE_ASSIGN_OR_RETURN(Archiving archiving,
                           PrepareArchiving(config, base::ProcessEnvironment()));
   PINTLE_RETURN_IF_ERROR(GuardFounding(config, is_unattended, {tls.peers, wait, archiving.files}));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
-  const auto facts = std::make_shared<OwnFacts>(
-      own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);
+  const auto facts =
+      std::make_shared<OwnFacts>(own.config, std::move(encryption), archiving.thread);
   PINTLE_ASSIGN_OR_RETURN(const auto tokens, TokenGateOf(config));
   const auto reporter = std::make_shared<Reporter::element_type>();
   PINTLE_ASSIGN_OR_RETURN(replica::ReplicaOptions options,
@@ -595,10 +531,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   options.member.founders = FoundersOf(config);
   options.member.token = ComparedTokenOf(config);
   options.member.note_members = GrownMarkerWriter(config);
-  options.member.store.value_cache_bytes = memory.value_cache;
-  options.member.store.memory_limit_bytes = static_cast<int64_t>(memory.total);
-  options.member.hub.window_bytes = memory.watch_window;
-  options.member.retention.max_large_store_bytes = memory.catch_up_log;
+  LimitMemory(memory, options.member);
   options.member.archive_feed = archiving.feed;
   options.member.standby = own.standby != nullptr;
   if (own.standby == nullptr)
@@ -607,12 +540,13 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   SayStarting(config, memory);
   std::unique_ptr<Server> server(new Server(std::make_unique<Impl>()));
   Impl& impl = *server->impl_;
+  if (!config.api_listen_urls.empty()) impl.api = std::move(api);
   impl.tls = std::move(tls);
+  impl.service_address = std::move(service_address);
   impl.memory = memory;
   impl.election_timeout = absl::Milliseconds(config.election_timeout_ms);
   impl.reporter = reporter;
   impl.activity = MakeActivity(config, options.member.delays);
-  impl.encryption_file = std::move(encryption);
   impl.archiving = std::move(archiving);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
   if (tokens != nullptr) tokens->Attach(impl.node->member());
@@ -669,7 +603,7 @@ void Server::SayReady(const Config& config) const {
 
 void Server::Drain(const Config& config) {
   impl_->is_draining = true;
-  DrainMember(config, *impl_->node, impl_->api.get(), impl_->kube_face.get());
+  DrainMember(config, *impl_->node, impl_->api.get());
 }
 
 void Server::Stop() {
@@ -682,10 +616,12 @@ void Server::Stop() {
   // First of all, while clients are still served: nobody is to wait for an election. Leadership may
   // have come back since a Drain.
   if (impl_->node != nullptr) impl_->node->HandOver(left_until(kHandedOverBy));
-  const auto listeners = {&impl_->api, &impl_->metrics, &impl_->client_http, &impl_->clients};
-  for (auto* listener : listeners) {
-    if (*listener != nullptr) (*listener)->Drain();
-  }
+  KubernetesApi* const api = impl_->api.get();
+  std::vector<net::Server*> listeners = {api == nullptr ? nullptr : api->listener(),
+                                         impl_->metrics.get(), impl_->client_http.get(),
+                                         impl_->clients.get()};
+  std::erase(listeners, nullptr);
+  for (net::Server* listener : listeners) listener->Drain();
   if (impl_->is_draining) {
     const absl::Duration before = gone();
     FinishEtcdCalls(impl_->router, impl_->node->member(), impl_->election_timeout);
@@ -694,19 +630,16 @@ void Server::Stop() {
   // What waits for an answer is answered, unless nobody can; watches would hold up a stop for ever.
   if (impl_->node != nullptr) impl_->node->WaitUntilAnswered(left_until(kAnsweredBy));
   const absl::Duration closed_by = std::min(gone() + kStopGrace, kClosedBy);
-  for (auto* listener : listeners) {
-    if (*listener != nullptr) (*listener)->Stop(left_until(closed_by));
-  }
+  for (net::Server* listener : listeners) listener->Stop(left_until(closed_by));
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
-  if (impl_->kube_face != nullptr) impl_->kube_face->FlushAudit(kAuditedWithin);
+  if (api != nullptr) api->FlushAudit(kAuditedWithin);
   if (impl_->archiving.thread != nullptr)
     impl_->has_hanging_archiver = !impl_->archiving.thread->Stop(kArchivedWithin);
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
-  for (auto* threads : {&impl_->api_handshakes, &impl_->api_workers, &impl_->api_io, &impl_->io}) {
-    if (*threads != nullptr) (*threads)->Stop();
-  }
-  if (impl_->kube_face != nullptr) impl_->kube_face->DropQueuedRequests();
+  if (api != nullptr) api->StopThreads();
+  if (impl_->io != nullptr) impl_->io->Stop();
+  if (api != nullptr) api->Close();
 }
 
 }  // namespace pintle::server

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/process/config/config.h"
+#include "server/process/kubernetes_api.h"
 #include "server/process/startup/membership.h"
 #include "server/replica/peers/peer_transport.h"
 
@@ -23,9 +24,12 @@ class Server {
  public:
   // `must_stop`: the member has to end, for good; main calls Stop(). On any thread, once or more.
   using MustStop = std::function<void(replica::Refusal, const std::string& why)>;
+  // `api`: null in a program without the Kubernetes API, which then rejects that API's settings.
   // `is_unattended`: as in ServeHooks.
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, bool is_unattended,
-                                                       MustStop must_stop, Wait wait);
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config,
+                                                       std::unique_ptr<KubernetesApi> api,
+                                                       bool is_unattended, MustStop must_stop,
+                                                       Wait wait);
   ~Server();  // Stop()
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

@@ -10,7 +10,7 @@
 
 #include "base/counters.h"
 
-namespace pintle::server::kube {
+namespace pintle::server::activity {
 
 class ResponseTotals {
  public:
@@ -44,4 +44,4 @@ class ResponseTotals {
   std::array<base::Shards<kRejected + 1>, 3> by_kind_;
 };
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::server::activity

@@ -1,3 +1,6 @@
+# It runs the store in any program, also in one without the commands.
+pintle_sources(pintle_process COLD command/serve.cc)
+
 pintle_sources(pintle_server
   COLD
     backup/new_member.cc
@@ -23,7 +26,6 @@ pintle_sources(pintle_server
     cluster/setup.cc
     cluster/tokens.cc
     command/context.cc
-    command/serve.cc
     commands.cc
     controllers/controllers_command.cc
     core/columns.cc

@@ -17,6 +17,7 @@
 #include "server/cli/member/procedures.h"
 #include "server/etcd/version.h"
 #include "server/kube/request/build_commit.h"
+#include "server/process/api/embedded_api.h"
 #include "server/process/config/flags.h"
 #include "server/process/keyring/hidden_tokens.h"
 #include "server/process/logging/logging.h"
@@ -56,7 +57,7 @@ int RunMember(const std::vector<std::string>& flags) {
     return LogFailure("failed to verify flags", invocation.status(), spdlog::level::warn);
   if (invocation->kind == Invocation::Kind::kVersion) return PrintText(VersionText());
   if (invocation->kind == Invocation::Kind::kServe)
-    return Serve(invocation->config, {.before_start = PrepareRecovery});
+    return Serve(invocation->config, MakeEmbeddedApi(), {.before_start = PrepareRecovery});
   PrintHelp(std::cout << Overview() << '\n');
   return 0;
 }

@@ -282,7 +282,9 @@ bool KubeFace::HasWritesInFlight() const { return impl_->face().metrics->HasWrit
 
 const EgressSelector& KubeFace::egress() const { return impl_->face().options.egress; }
 
-const ResponseTotals& KubeFace::response_totals() const { return impl_->face().metrics->totals(); }
+const activity::ResponseTotals& KubeFace::response_totals() const {
+  return impl_->face().metrics->totals();
+}
 
 void KubeFace::DropQueuedRequests() { impl_->DropQueuedRequests(); }
 

@@ -22,6 +22,9 @@
 #include "net/server.h"
 #include "server/kube/handlers/options.h"
 
+namespace pintle::server::activity {
+class ResponseTotals;
+}
 namespace pintle::server::replica {
 class LocalMember;
 }
@@ -29,7 +32,6 @@ class LocalMember;
 namespace pintle::server::kube {
 
 class Authenticator;
-class ResponseTotals;
 
 class KubeFace : public net::HttpHandler {
  public:
@@ -63,7 +65,7 @@ class KubeFace : public net::HttpHandler {
   // Once no more requests come: sends the audit events that wait for a webhook.
   void FlushAudit(absl::Duration timeout);
   const EgressSelector& egress() const;
-  const ResponseTotals& response_totals() const;
+  const activity::ResponseTotals& response_totals() const;
   // After all executors have stopped, and before any is destroyed: queued requests refer to them.
   void DropQueuedRequests();
   // Writes that were rejected because a webhook, policy, quota or limit range is unreadable.

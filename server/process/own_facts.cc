@@ -15,7 +15,6 @@
 #include "server/etcd/version.h"
 #include "server/health/damage.h"
 #include "server/health/replica_facts.h"
-#include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/metrics/build_info.h"
 #include "server/process/config/shared_settings.h"
 #include "server/process/keyring/rotation.h"
@@ -67,7 +66,7 @@ void UpdateDamageNote(const std::string& path, const replica::DamageReport& dama
 
 }  // namespace
 
-OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
+OwnFacts::OwnFacts(const Config& config, EncryptionProbe encryption,
                    std::shared_ptr<const archive::ArchiverThread> archiver)
     : directories_{config.data_dir, config.wal_dir},
       backup_note_(config.data_dir + storage::kLastBackupPath),
@@ -124,8 +123,7 @@ std::optional<std::string> OwnFacts::TryWrite() {
 health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   const absl::Time now = replica::SteadyClock().Now();
   health::Details details = fixed_;
-  if (details.encryption && encryption_ != nullptr)
-    details.encryption = encryption_->rules()->KeyIds();
+  if (details.encryption) details.encryption = encryption_.key_ids();
   const replica::DamageReport damage = member.counters().damage.Get();
   if (archiver_ != nullptr) details.archive = archiver_->report();
   if (details.archive && details.archive->newest)
@@ -152,12 +150,9 @@ void OwnFacts::Measure() {
     const absl::StatusOr<uint64_t> bytes = storage::MakePosixFileSystem()->FreeBytes(directory);
     if (bytes.ok()) free = std::min(free.value_or(UINT64_MAX), *bytes);
   }
-  absl::StatusOr<kube::EncryptionFindings> found = kube::EncryptionFindings();
-  if (fixed_.encryption) {
-    const auto rules = encryption_ == nullptr ? nullptr : encryption_->rules();
-    found = kube::ExamineEncryption(*member_.load()->view(), rules.get());
-  }
-  if (absl::IsDataLoss(found.status())) found = kube::EncryptionFindings();
+  absl::StatusOr<EncryptionProbe::Findings> found = EncryptionProbe::Findings();
+  if (fixed_.encryption) found = encryption_.examine(*member_.load()->view());
+  if (absl::IsDataLoss(found.status())) found = EncryptionProbe::Findings();
   replica::DamageReport damage = member_.load()->counters().damage.Get();
   UpdateDamageNote(damage_note_, damage);
   const base::MutexLock lock(mutex_);

@@ -14,16 +14,17 @@
 #include "server/archive/writer/archiver_thread.h"
 #include "server/health/member_facts.h"
 #include "server/health/trial_writer.h"
-#include "server/kube/storage/encryption/encryption.h"
 #include "server/process/config/config.h"
+#include "server/process/kubernetes_api.h"
 #include "server/replica/member/member.h"
 
 namespace pintle::server {
 
 class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
  public:
-  // `config` has the member's own directories. `encryption` and `archiver` may be null.
-  OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
+  // `config` has the member's own directories. `encryption` is used only if the member serves the
+  // Kubernetes API. `archiver` may be null.
+  OwnFacts(const Config& config, EncryptionProbe encryption,
            std::shared_ptr<const archive::ArchiverThread> archiver);
 
   // Once the member is open. It must outlive all later calls.
@@ -43,7 +44,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   const std::vector<std::string> directories_;
   const std::string backup_note_;
   const std::string damage_note_;
-  const std::shared_ptr<const kube::Encryption> encryption_;
+  const EncryptionProbe encryption_;
   const std::shared_ptr<const archive::ArchiverThread> archiver_;
   const health::Details fixed_;
   const absl::Time started_ = replica::SteadyClock().Now();

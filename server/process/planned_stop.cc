@@ -68,55 +68,53 @@ class TransferWatch {
 
 // Or pods would be sent here until the announcement's lease expires. The write is repeated,
 // because it conflicts with that of another member that stops.
-void LeaveService(kube::KubeFace& face) {
+void LeaveService(KubernetesApi& api) {
   constexpr int kTries = 10;
-  for (int i = 0; i < kTries && face.IsInService(); ++i) {
-    if (i > 0) face.BeginStop();
-    WaitWhile([&] { return face.IsInService(); }, kLeavesServiceWithin / kTries);
+  for (int i = 0; i < kTries && api.IsInService(); ++i) {
+    if (i > 0) api.BeginStop();
+    WaitWhile([&] { return api.IsInService(); }, kLeavesServiceWithin / kTries);
   }
 }
 
 }  // namespace
 
-void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
-                 kube::KubeFace* face) {
+void DrainMember(const Config& config, replica::ReplicaNode& node, KubernetesApi* api) {
   const replica::Member& member = node.member();
   const absl::Duration election = absl::Milliseconds(config.election_timeout_ms);
   const std::function<bool()> is_cut_off = CutOffWatch(member, election);
   const absl::Duration delay = config.api.shutdown_delay_duration;
   if (api == nullptr && delay == absl::ZeroDuration()) return;
   const bool has_many =
-      api != nullptr && api->counters().connections_open > net::Server::kFewConnections;
+      api != nullptr && api->listener()->counters().connections_open > net::Server::kFewConnections;
   // The signal may have met an election.
-  if (has_many || (api != nullptr && face->HasRequestsInFlight()))
+  if (has_many || (api != nullptr && api->HasRequestsInFlight()))
     WaitWhile(is_cut_off, 2 * election);
   const bool has_peers = !is_cut_off() && member.members().size() > 1;
   if (has_peers) node.HandOver(kHandedOverBy);
   const bool is_gradual = has_peers && has_many;
   // A leader that found no successor has probably lost its quorum, and cannot write.
   const bool may_write = has_peers && !member.status().is_leader;
-  if (api != nullptr && (may_write || is_gradual || delay > absl::ZeroDuration()))
-    face->BeginStop();
+  if (api != nullptr && (may_write || is_gradual || delay > absl::ZeroDuration())) api->BeginStop();
   absl::SleepFor(delay);
   if (api == nullptr) return;
   const absl::Time finish_by = base::MonotonicNow() + kRequestsFinishBy;
   if (is_gradual) {
     Log(spdlog::level::info, "closing the API's connections gradually",
-        {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
-    api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
+        {{"connections", static_cast<int64_t>(api->listener()->counters().connections_open)}});
+    api->listener()->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
   }
-  if (may_write) LeaveService(*face);
-  api->Drain();
+  if (may_write) LeaveService(*api);
+  api->listener()->Drain();
   const absl::Time drained = base::MonotonicNow();
   absl::Duration limit = finish_by - drained;
   if (config.api.request_timeout > absl::ZeroDuration())
     limit = std::min(limit, config.api.request_timeout);
-  TransferWatch transfers(*api);
+  TransferWatch transfers(*api->listener());
   WaitWhile(
       [&] {
-        if (is_cut_off() || api->counters().connections_open == 0) return false;
+        if (is_cut_off() || api->listener()->counters().connections_open == 0) return false;
         const absl::Duration pause = transfers.Pause();
-        if (face->HasWritesInFlight() || (face->HasRequestsInFlight() && pause < kReadsMayPause))
+        if (api->HasWritesInFlight() || (api->HasRequestsInFlight() && pause < kReadsMayPause))
           return true;
         // After a dispersal, the last clients to arrive may still be in their handshake.
         return (is_gradual || pause < kTransfersMayPause) &&

@@ -4,17 +4,16 @@
 
 #include "absl/time/time.h"
 #include "net/server.h"
-#include "server/kube/kube_face.h"
 #include "server/process/config/config.h"
+#include "server/process/kubernetes_api.h"
 #include "server/replica/member/replica_node.h"
 
 namespace pintle::server {
 
 inline constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
 
-// `api` and `face` are null on a member without the Kubernetes API.
-void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
-                 kube::KubeFace* face);
+// `api` is null on a member without the Kubernetes API.
+void DrainMember(const Config& config, replica::ReplicaNode& node, KubernetesApi* api);
 
 // Once the etcd ports accept no more calls: waits for the unary ones in flight, up to the request
 // timeout, unless the member has lost its quorum.

@@ -34,7 +34,9 @@ MAY_INCLUDE = [
                          "net/io/lookup.h", "net/io/connect_failure.h",
                          "net/tls/tls_policy.h", "net/tls/pre_shared_key.h",
                          "server/storage/", "server/replica/"]),
-    ("server/activity/", ["base/", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),
+    ("server/activity/", ["base/", "object/storage_key.h", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),
+    ("server/etcd/kubernetes/", ["base/", "object/storage_key.h", "object/stored_value.h", "kv/", "server/replica/",
+                                 "server/etcd/kubernetes/"]),
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/convert/backup/",
                       "server/activity/", "server/etcd/"]),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/kube/",
@@ -44,19 +46,16 @@ MAY_INCLUDE = [
     ("server/health/", ["base/", "proto/", "server/health/", "server/replica/", "server/convert/backup/status_text.h",
                         "kv/mvcc/alarm_set.h", "server/convert/offline/stopped_member.h", "server/archive/report.h",
                         "server/activity/printable.h", "net/io/connect_failure.h"]),
-    ("server/process/webui/", ["base/", "kv/", "watch/", "proto/", "net/", "server/metrics/", "server/health/", "server/replica/", "server/process/webui/",
-                      "server/activity/", "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
-    # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
-    ("server/process/config/", ["base/", "object/", "net/", "server/process/config/", "server/process/keyring/", "server/kube/meta/model.h", "server/kube/request/",
-                        "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
-                        "server/kube/audit/audit_policy.h", "server/kube/audit/audit_webhook_options.h",
-                        "server/kube/authorization/authorization_config.h"]),
-    ("server/process/logging/", ["base/", "net/", "server/process/config/", "server/process/logging/", "server/kube/audit/audit.h",
-                         "server/process/keyring/hidden_tokens.h"]),
-    ("server/process/startup/", ["base/", "kv/", "raft/", "net/", "server/process/config/", "server/process/logging/", "server/process/startup/",
-                         "server/archive/", "server/convert/conversion/", "server/process/keyring/", "server/kube/", "server/replica/", "server/convert/offline/",
-                         "server/storage/", "server/convert/takeover/", "server/convert/backup/progress.h",
-                         "server/activity/", "server/metrics/page.h"]),
+    ("server/process/webui/", ["base/", "object/storage_key.h", "kv/", "watch/", "proto/", "net/", "server/metrics/", "server/health/",
+                               "server/replica/", "server/process/webui/", "server/activity/", "server/etcd/version.h",
+                               "server/kube/storage/store_txn.h"]),
+    ("server/process/config/", ["base/", "object/", "net/", "server/process/config/", "server/process/keyring/"]),
+    ("server/process/logging/", ["base/", "net/", "server/process/config/", "server/process/logging/",
+                                 "server/process/keyring/hidden_tokens.h"]),
+    ("server/process/startup/", ["base/", "kv/", "raft/", "net/", "server/process/config/", "server/process/logging/",
+                                 "server/process/startup/", "server/archive/", "server/convert/conversion/", "server/process/keyring/",
+                                 "server/replica/", "server/convert/offline/", "server/storage/", "server/convert/takeover/",
+                                 "server/convert/backup/progress.h", "server/activity/", "server/metrics/page.h"]),
     # Of the API server, only what turns a stored value into its object.
     ("server/undo/", ["base/", "object/", "kv/", "server/undo/", "server/archive/reader/", "server/replica/author.h",
                       "server/activity/printable.h", "server/kube/storage/stored_decoder.h", "server/kube/storage/encryption/"]),
@@ -64,7 +63,7 @@ MAY_INCLUDE = [
     ("server/cli/undo/http_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/process/config/", "server/cli/", "server/etcd/version.h",
                              "client/controllers/controller_choice.h", "server/cli/command/serve.h", "server/kube/kube_face.h",
-                             "server/process/logging/", "server/storage/descriptor.h"]),
+                             "server/process/api/", "server/process/logging/", "server/storage/descriptor.h"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/",
                       "tests/lib/checker/"]),
@@ -84,7 +83,7 @@ LAYERS = {
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     "server/": ["storage", "replica", "activity", "convert", "archive", "etcd", "health", "metrics", "kube", "undo", "process", ".", "cli"],
     "server/convert/": ["backup", "conversion", "offline", "takeover"],
-    "server/process/": ["webui", "keyring", "config", "logging", "startup", "."],
+    "server/process/": ["webui", "keyring", "config", "logging", "startup", ".", "api"],
     "server/replica/": [".", "codec", "lineage", "membership", "previous_release", "peers", "core", "cluster", "time",
                         "timelines", "store", "recovery", "space", "integrity", "damage", "snapshots", "requests", "leases",
                         "apply", "workers", "member"],
@@ -106,6 +105,14 @@ LAYERS = {
 }
 # They put an implementation behind a public API.
 WIRING = ("kv/store.cc", "server/main.cc", "server/replica/archive_feed.h")
+
+# The store is built without the Kubernetes API, the object model and the controllers. In server/, only these may include them.
+API_HEADERS = ("server/kube/", "object/model/", "client/", "server/process/api/", "server/process/webui/api_pages.h",
+               "server/process/webui/cluster_sign_ins.h")
+API_USERS = ("server/kube/", "server/undo/", "server/process/api/", "server/process/webui/api_pages.",
+             "server/process/webui/cluster_sign_ins.", "server/cli/")
+STORE_IN_CLI = "server/cli/command/serve."
+SERVER_FILES = ("main.cc", "server.cc", "server.h")  # all other sources of server/ are in its directories
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
@@ -220,6 +227,17 @@ def check_inner_layers(path, text):
     return out
 
 
+def check_store_stands_alone(path, text):
+    if not path.startswith("server/") or not path.endswith(CODE):
+        return []
+    if path.count("/") == 1 and path.removeprefix("server/") not in SERVER_FILES:
+        return [f"{path}: move it into one of the directories of server/"]
+    if path.startswith(API_USERS) and not path.startswith(STORE_IN_CLI):
+        return []
+    return [f"{path}: may not include {inc}: the store reaches the API only through server/process/kubernetes_api.h"
+            for inc in includes(text) if inc.startswith(API_HEADERS)]
+
+
 def strip_code(text):
     """Blanks comments, string and character literals (keeps line breaks), so that braces and words can be counted."""
     pattern = re.compile(
@@ -300,7 +318,7 @@ def check_namespace(path, text):
     for directory, namespace in LIBRARY_NAMESPACES.items():
         if path.startswith(directory):
             folder = namespace
-    if folder in [f"pintle::server::{part}" for part in ("config", "logging", "migration", "startup")]:
+    if folder in [f"pintle::server::{part}" for part in ("api", "config", "logging", "startup")]:
         shared.append("pintle::server")
     without_declarations = re.sub(r"^namespace [\w:]+ \{\n(class \w+;\n)+\}", "", text, flags=re.M)
     top = re.findall(r"^namespace (pintle[\w:]*)", without_declarations.replace("::inline object", "::object"), re.M)
@@ -428,5 +446,5 @@ def check_manual(path, text):
             for target, _ in links(path, text) if target.startswith("docs/decisions/")]
 
 
-RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams, check_wall_clock, check_readers, check_quoting, check_python, check_manual]
+RULES = [check_layers, check_inner_layers, check_store_stands_alone, check_sizes, check_core_is_pure, check_namespace, check_header,
+         check_words, check_kube_seams, check_wall_clock, check_readers, check_quoting, check_python, check_manual]

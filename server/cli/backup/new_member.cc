@@ -17,7 +17,7 @@
 #include "server/cli/past/export.h"
 #include "server/convert/backup/origin.h"
 #include "server/convert/backup/status_text.h"
-#include "server/process/startup/api_options.h"
+#include "server/process/api/api_options.h"
 #include "server/process/startup/archiving.h"
 #include "server/process/startup/founding.h"
 #include "server/process/startup/tls_policies.h"

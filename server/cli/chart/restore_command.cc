@@ -23,7 +23,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/stateful_set.h"
 #include "server/convert/backup/status_text.h"
-#include "server/process/startup/api_options.h"
+#include "server/process/api/api_options.h"
 #include "server/process/startup/founding.h"
 #include "server/process/startup/listeners.h"
 #include "server/process/startup/tls_policies.h"

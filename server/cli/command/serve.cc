@@ -110,11 +110,12 @@ int LogFailure(std::string_view what, const absl::Status& status, spdlog::level:
   return kExitFailure;
 }
 
-int Serve(Config config, const ServeHooks& hooks) {
+int Serve(Config config, std::unique_ptr<KubernetesApi> api, const ServeHooks& hooks) {
   if (const absl::Status status = OpenLog(config); !status.ok()) {
     return LogFailure("failed to open the log", status);
   }
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
+  if (api != nullptr) config.warnings = api->WarningsOf(config);
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   if (const absl::Status status = CheckNoDataIsMissed(config, Surroundings::OfThisProcess());
       !status.ok()) {
@@ -127,7 +128,7 @@ int Serve(Config config, const ServeHooks& hooks) {
   End end;
   int number = 0;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(
-      config, hooks.is_unattended,
+      config, std::move(api), hooks.is_unattended,
       [&end](replica::Refusal refusal, const std::string& why) { end.Note(refusal, why); },
       [&signals, &number](absl::Duration limit) {
         const timespec time = absl::ToTimespec(limit);

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string_view>
 
 #include "server/process/config/config.h"
+#include "server/process/kubernetes_api.h"
 #include "server/process/logging/logging.h"
 
 namespace pintle::server::cli {
@@ -19,8 +21,8 @@ struct ServeHooks {
 };
 
 // Serves until SIGTERM or SIGINT, which then ends the process. Returns the exit status of a
-// failure.
-int Serve(Config config, const ServeHooks& hooks);
+// failure. `api`: as for Server::Start.
+int Serve(Config config, std::unique_ptr<KubernetesApi> api, const ServeHooks& hooks);
 
 // Logs the error with its advice, and returns the exit status. `what`: as etcd's line says it.
 int LogFailure(std::string_view what, const absl::Status& status,

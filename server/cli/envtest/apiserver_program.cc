@@ -14,6 +14,8 @@
 #include "server/cli/command/serve.h"
 #include "server/cli/envtest/controllers_process.h"
 #include "server/cli/envtest/handover.h"
+#include "server/process/api/api_options.h"
+#include "server/process/api/embedded_api.h"
 #include "server/process/config/apiserver_flag_table.h"
 #include "server/process/config/apiserver_flags.h"
 #include "server/process/config/flag_setters.h"
@@ -83,6 +85,7 @@ absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments) {
   PINTLE_ASSIGN_OR_RETURN(
       ApiServerFlags flags,
       ApiServerFlags::Parse(arguments, chosen.empty() ? kEnvtest : kEnvtestWithControllers));
+  flags.check = CheckApiServerFlag;
   if (flags.wants_help()) {
     PrintApiServerHelp(std::cout);
     return 0;
@@ -91,11 +94,12 @@ absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments) {
   PINTLE_ASSIGN_OR_RETURN(Handover handover, RequestHandover(etcd_url));
   StopWithEtcd(std::move(handover.connection));
   PINTLE_ASSIGN_OR_RETURN(Config config, MemberConfigOf(handover.settings, flags));
-  if (chosen.empty()) return Serve(config, {});
+  if (chosen.empty()) return Serve(config, MakeEmbeddedApi(), {});
   PINTLE_ASSIGN_OR_RETURN(ControllersProcess controllers,
                           ControllersProcess::Prepare(chosen, config));
-  return Serve(config, {.on_ready = [&controllers] { controllers.Start(); },
-                        .on_stopping = [&controllers] { controllers.Stop(); }});
+  return Serve(config, MakeEmbeddedApi(),
+               {.on_ready = [&controllers] { controllers.Start(); },
+                .on_stopping = [&controllers] { controllers.Stop(); }});
 }
 
 }  // namespace pintle::server::cli::envtest

@@ -20,6 +20,7 @@
 #include "server/cli/envtest/files.h"
 #include "server/cli/envtest/handover.h"
 #include "server/etcd/version.h"
+#include "server/process/api/embedded_api.h"
 #include "server/process/config/flag_setters.h"
 
 namespace pintle::server::cli::envtest {
@@ -76,7 +77,7 @@ class Supervisor {
     signal(SIGTTOU, SIG_IGN);
     listener_ = Descriptor();
     signals_ = Descriptor();
-    _exit(Serve(config_, {}));
+    _exit(Serve(config_, MakeEmbeddedApi(), {}));
   }
 
   void StopMember() {

@@ -16,6 +16,7 @@
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
 #include "server/convert/takeover/layout.h"
+#include "server/process/api/embedded_api.h"
 #include "server/process/config/join_record.h"
 #include "server/process/startup/founding.h"
 #include "server/replica/membership/member_ids.h"
@@ -134,7 +135,7 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(auto connector, Connector::ForMember(member, ClientFlagsFromVariables()));
   PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector, is_pod));
   connector = {};  // the member must not keep root's key
-  context.exit_status = Serve(config, hooks);
+  context.exit_status = Serve(config, MakeEmbeddedApi(), hooks);
   return absl::OkStatus();
 }
 

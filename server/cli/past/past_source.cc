@@ -12,7 +12,7 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/backup_past.h"
 #include "server/cli/past/downloads.h"
-#include "server/process/startup/encryption_file.h"
+#include "server/process/api/encryption_file.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -21,8 +21,8 @@
 #include "server/cli/past/tenant_store.h"
 #include "server/etcd/etcd_face.h"
 #include "server/kube/kube_face.h"
+#include "server/process/api/encryption_file.h"
 #include "server/process/keyring/kubeconfig.h"
-#include "server/process/startup/encryption_file.h"
 
 namespace pintle::server::cli {
 namespace {

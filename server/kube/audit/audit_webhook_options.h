@@ -1,4 +1,5 @@
-// kube-apiserver's --audit-webhook-* flags. A value.
+// kube-apiserver's --audit-webhook-* flags. A value; the defaults are in
+// process/config/api_config.h.
 #pragma once
 
 #include <cstdint>
@@ -8,15 +9,15 @@
 namespace pintle::server::kube {
 
 struct AuditWebhookOptions {
-  int64_t buffer_size = 10'000;  // events that wait
-  int64_t batch_max_size = 400;
-  absl::Duration batch_max_wait = absl::Seconds(30);
-  bool throttles = true;
-  double throttle_qps = 10;  // batches a second
-  int64_t throttle_burst = 15;
-  absl::Duration initial_backoff = absl::Seconds(10);
+  int64_t buffer_size = 0;  // events that wait
+  int64_t batch_max_size = 0;
+  absl::Duration batch_max_wait;
+  bool throttles = false;
+  double throttle_qps = 0;  // batches a second
+  int64_t throttle_burst = 0;
+  absl::Duration initial_backoff;
   bool truncates = false;
-  int64_t truncate_max_batch_bytes = 10 << 20, truncate_max_event_bytes = 100 << 10;
+  int64_t truncate_max_batch_bytes = 0, truncate_max_event_bytes = 0;
 };
 
 }  // namespace pintle::server::kube

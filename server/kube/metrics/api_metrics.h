@@ -10,9 +10,9 @@
 #include "absl/time/time.h"
 #include "net/http/http.h"
 #include "server/activity/activity.h"
+#include "server/activity/response_totals.h"
 #include "server/kube/metrics/metric_family.h"
 #include "server/kube/metrics/recent_peak.h"
-#include "server/kube/metrics/response_totals.h"
 #include "server/kube/request/request.h"
 #include "server/kube/storage/store_view.h"
 
@@ -22,7 +22,7 @@ class ApiMetrics {
  public:
   explicit ApiMetrics(std::shared_ptr<activity::Activity> activity);
 
-  const ResponseTotals& totals() const { return totals_; }
+  const activity::ResponseTotals& totals() const { return totals_; }
   bool HasRequestsInFlight() const { return queued_.count() > 0 || executing_.count() > 0; }
   bool HasWritesInFlight() const {
     return queued_.mutating.count() > 0 || executing_.mutating.count() > 0;
@@ -176,7 +176,7 @@ class ApiMetrics {
                                "Runs of each health check, by result.",
                                Type::kCounter,
                                {"name", "type", "status"}}};
-  ResponseTotals totals_;
+  activity::ResponseTotals totals_;
   const std::shared_ptr<activity::Activity> activity_;
 };
 

@@ -12,9 +12,9 @@ namespace {
 
 using Target = RequestLabels::Target;
 
-ResponseTotals::Kind KindOfMethod(std::string_view method) {
-  return method == "GET" || method == "HEAD" ? ResponseTotals::Kind::kRead
-                                             : ResponseTotals::Kind::kWrite;
+activity::ResponseTotals::Kind KindOfMethod(std::string_view method) {
+  return method == "GET" || method == "HEAD" ? activity::ResponseTotals::Kind::kRead
+                                             : activity::ResponseTotals::Kind::kWrite;
 }
 
 // So that a slow request can be described after its handler has moved on. It leaves out the query,
@@ -79,14 +79,14 @@ void MeasuredExchange::NoteSkipped(std::string_view webhook, std::string_view wh
 }
 
 void MeasuredExchange::NoteLongRunning(bool is_watch) {
-  kind_ = ResponseTotals::Kind::kStream;
+  kind_ = activity::ResponseTotals::Kind::kStream;
   if (stage_ != Stage::kReceived) return;
   is_long_running_ = true;
   is_watch_ = is_watch;
 }
 
 void MeasuredExchange::NoteRelayed(std::string group) {
-  if (kind_ == ResponseTotals::Kind::kStream) return;
+  if (kind_ == activity::ResponseTotals::Kind::kStream) return;
   relayed_group_ = std::move(group);
   relay_cause_ = activity::Cause::kAggregatedApi;
   relay_wait_ = timer_.Begin(relay_cause_, relayed_group_);
@@ -182,8 +182,8 @@ bool MeasuredExchange::SwitchProtocols(std::string_view protocol, const net::Hea
 
 void MeasuredExchange::NoteStart(int status) {
   status_ = status;
-  if (status == 101) kind_ = ResponseTotals::Kind::kStream;
-  if (is_complete_ || kind_ != ResponseTotals::Kind::kStream) return;
+  if (status == 101) kind_ = activity::ResponseTotals::Kind::kStream;
+  if (is_complete_ || kind_ != activity::ResponseTotals::Kind::kStream) return;
   metrics_->totals_.Observe(kind_, status, SecondsOf(Clock::now() - start_));
   CountRequest();
   if (!is_watch_) return;
@@ -215,7 +215,7 @@ void MeasuredExchange::Complete(int status) {
   CountInGauge(stage_, -1, now);
   if (is_watch_ && is_counted_) client_->AddWatches(-1);
   CountRequest();
-  const bool is_stream = kind_ == ResponseTotals::Kind::kStream;
+  const bool is_stream = kind_ == activity::ResponseTotals::Kind::kStream;
   if (has_skipped_ || (!is_stream && metrics_->activity_->MayBeSlow(now - start_)))
     ReportSlow(status, now);
   if (status != 0 && is_in_totals_ && (!is_stream || status_ == 0))
@@ -327,7 +327,7 @@ void MeasuredExchange::ReportSlow(int status, Clock::time_point now) {
     request.skipped = skipped_;
   }
   // The life of a stream is no latency.
-  if (kind_ == ResponseTotals::Kind::kStream && status_ != 0) {
+  if (kind_ == activity::ResponseTotals::Kind::kStream && status_ != 0) {
     request.took = {};
     request.shares.clear();
   }

@@ -132,7 +132,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
   ResponseCompressor* const compressor_;
   const std::shared_ptr<ApiMetrics> metrics_;
   const Clock::time_point start_ = Clock::now();
-  ResponseTotals::Kind kind_;
+  activity::ResponseTotals::Kind kind_;
   RequestLabels labels_;
   Stage stage_ = Stage::kReceived;
   bool is_long_running_ = false, is_watch_ = false, is_counted_ = false, is_complete_ = false;

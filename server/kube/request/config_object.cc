@@ -127,14 +127,6 @@ absl::StatusOr<Json> ReadConfigObject(const std::string& path, const ConfigType&
   return object;
 }
 
-std::string PathOnHost(const HostPaths& host_paths, const std::string& path) {
-  std::string found = path;
-  for (const auto& [inside, outside] : host_paths) {  // a longer prefix comes later
-    if ((path + "/").starts_with(inside + "/")) found = outside + path.substr(inside.size());
-  }
-  return found;
-}
-
 ConfigFile ConfigFile::Named(const std::string& name) const {
   if (name.empty() || name.starts_with('/')) return {PathOnHost(host_paths, name), host_paths};
   return {(std::filesystem::path(path).parent_path() / name).string(), host_paths};

@@ -2,13 +2,13 @@
 // it may be a misspelt restriction. For startup.
 #pragma once
 
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "object/host_paths.h"
 #include "object/model/document/json.h"
 #include "server/kube/meta/model.h"
 
@@ -20,10 +20,6 @@ struct ConfigType {
   std::string_view schema;        // types as in schema/schema_parser.h, one of them named `kind`
   bool is_lenient = false;        // an unknown field is only logged, as upstream does for this kind
 };
-
-// By a directory or file of kube-apiserver's container, where the member finds it.
-using HostPaths = std::map<std::string, std::string>;
-std::string PathOnHost(const HostPaths& host_paths, const std::string& path);
 
 // A file that may name other files.
 struct ConfigFile {

@@ -1,4 +1,4 @@
-#include "server/process/startup/api_access.h"
+#include "server/process/api/api_access.h"
 
 #include <algorithm>
 #include <memory>
@@ -16,8 +16,8 @@
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/authentication/authentication_config.h"
 #include "server/kube/webhook/kubeconfig.h"
+#include "server/process/api/audit_file.h"
 #include "server/process/config/api_urls.h"
-#include "server/process/logging/audit_file.h"
 
 namespace pintle::server {
 namespace {
@@ -141,15 +141,25 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
   PINTLE_ASSIGN_OR_RETURN(
       kube::Callee callee,
       CalleeOf(api, options.egress, "audit-webhook-config-file", api.audit_webhook_config_file));
-  kube::AuditWebhookOptions batching = api.audit_webhook;
+  const AuditWebhookConfig& flags = api.audit_webhook;
+  kube::AuditWebhookOptions batching{.buffer_size = flags.buffer_size,
+                                     .batch_max_size = flags.batch_max_size,
+                                     .batch_max_wait = flags.batch_max_wait,
+                                     .throttles = flags.throttles,
+                                     .throttle_qps = flags.throttle_qps,
+                                     .throttle_burst = flags.throttle_burst,
+                                     .initial_backoff = flags.initial_backoff,
+                                     .truncates = flags.truncates,
+                                     .truncate_max_batch_bytes = flags.truncate_max_batch_bytes,
+                                     .truncate_max_event_bytes = flags.truncate_max_event_bytes};
   if (api.audit_webhook_mode == "blocking") {
     base::LogWarning(
         "--api-audit-webhook-mode=blocking: events are sent at once, but requests do not wait for "
         "that");
     batching.batch_max_wait = absl::ZeroDuration();
     batching.throttles = false;
-    batching.buffer_size = kube::AuditWebhookOptions().buffer_size;
-    batching.batch_max_size = kube::AuditWebhookOptions().batch_max_size;
+    batching.buffer_size = AuditWebhookConfig().buffer_size;
+    batching.batch_max_size = AuditWebhookConfig().batch_max_size;
   }
   if (batching.buffer_size == 0 || batching.batch_max_size == 0)
     return absl::InvalidArgumentError(
@@ -173,7 +183,14 @@ absl::Status SetTokenWebhook(const ApiConfig& api, const kube::EgressSelector& e
 absl::Status SetIssuers(const ApiConfig& api, const kube::EgressSelector& egress,
                         kube::AuthenticationOptions& options) {
   if (!api.oidc.issuer_url.empty()) {
-    options.oidc.push_back(api.oidc);
+    options.oidc.push_back({.issuer_url = api.oidc.issuer_url,
+                            .client_id = api.oidc.client_id,
+                            .ca_file = api.oidc.ca_file,
+                            .username_claim = api.oidc.username_claim,
+                            .username_prefix = api.oidc.username_prefix,
+                            .groups_claim = api.oidc.groups_claim,
+                            .groups_prefix = api.oidc.groups_prefix,
+                            .required_claims = api.oidc.required_claims});
     if (!api.oidc_signing_algs.empty())
       options.oidc.back().signing_algorithms = api.oidc_signing_algs;
   }

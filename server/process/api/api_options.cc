@@ -1,4 +1,4 @@
-#include "server/process/startup/api_options.h"
+#include "server/process/api/api_options.h"
 
 #include <algorithm>
 #include <sstream>
@@ -12,15 +12,16 @@
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/kube/allocator/service_ranges.h"
+#include "server/kube/audit/audit_policy.h"
 #include "server/kube/authentication/static_tokens.h"
+#include "server/kube/request/runtime_config.h"
+#include "server/process/api/api_access.h"
 #include "server/process/config/api_urls.h"
 #include "server/process/config/default_host.h"
-#include "server/process/config/keyring_config.h"
+#include "server/process/config/flag_setters.h"
 #include "server/process/keyring/keyring.h"
-#include "server/process/keyring/member_certificates.h"
-#include "server/process/keyring/rotation.h"
 #include "server/process/logging/logging.h"
-#include "server/process/startup/api_access.h"
+#include "server/process/startup/keyring_certificates.h"
 
 namespace pintle::server {
 namespace {
@@ -124,14 +125,6 @@ kube::CompactionOptions ApiCompactionOf(const Config& config) {
   return {.interval = *interval, .is_explicit = true};
 }
 
-// Lets an operator check that all members are at the same step of the same rotation.
-void LogKeyRotation(const keyring::Keyring& own) {
-  const std::string step = keyring::RotationStepOf(own);
-  if (step.empty()) return;
-  Log(spdlog::level::info, "a key rotation is in progress",
-      {{"step", step}, {"rotation-id", keyring::RotationId(own)}});
-}
-
 absl::StatusOr<kube::PublishedCas> ReadPublishedCas(const ApiConfig& api) {
   kube::PublishedCas cas{.keeps_others = api.is_from_kube_apiserver};
   PINTLE_ASSIGN_OR_RETURN(cas.clients, ReadCaBundle("client-ca-file", api.tls.trusted_ca_file));
@@ -222,16 +215,30 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   return options;
 }
 
-absl::Status KeepCertificates(const Config& config) {
-  if (config.keyring.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
-  LogKeyRotation(own);
+std::vector<std::string> AllWarningsOf(const Config& config) {
+  std::vector<std::string> warnings = config.warnings;
+  // An error in these settings stops the API's start, which reports it.
+  if (!config.api.runtime_config.empty())
+    kube::ServedResources(config.api.runtime_config, &warnings).IgnoreError();
+  return warnings;
+}
+
+absl::Status CheckApiServerFlag(const std::string& name, const std::string& value) {
+  if (name == "runtime-config") return kube::ServedResources(SplitList(value)).status();
+  if (name == "audit-policy-file" && !value.empty()) return kube::AuditPolicy::Read(value).status();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> ApiServiceAddressOf(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<kube::IpPrefix> ranges,
                           kube::ParseServiceRanges(config.service_cluster_ip_range));
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> hosts, CertificateHostsOf(config));
-  return keyring::KeepMemberCertificates(own, hosts, keyring::CertificateFolder(config.data_dir),
-                                         kube::AddressAt(ranges.front(), 0).ToString(),
-                                         absl::Now());
+  return kube::AddressAt(ranges.front(), 0).ToString();
+}
+
+absl::Status KeepCertificates(const Config& config) {
+  if (config.keyring.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const std::string service_address, ApiServiceAddressOf(config));
+  return KeepKeyringCertificates(config, service_address);
 }
 
 }  // namespace pintle::server

@@ -1,4 +1,4 @@
-#include "server/process/logging/audit_file.h"
+#include "server/process/api/audit_file.h"
 
 #include <cerrno>
 #include <cstdio>

@@ -1,4 +1,4 @@
-#include "server/process/startup/encryption_file.h"
+#include "server/process/api/encryption_file.h"
 
 #include <sys/stat.h>
 
@@ -22,7 +22,7 @@ absl::Status About(const std::string& path, absl::StatusCode code, std::string_v
 
 absl::StatusOr<kube::EncryptionRules> ParseConfig(const std::string& path,
                                                   std::shared_ptr<kube::KmsPlugins> kms,
-                                                  const kube::HostPaths& host_paths) {
+                                                  const HostPaths& host_paths) {
   const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMostConfigBytes);
   if (!text.ok())
     return About(path, absl::StatusCode::kFailedPrecondition, std::string(text.status().message()));
@@ -42,14 +42,13 @@ void WarnOfReaders(const std::string& path) {
 
 }  // namespace
 
-EncryptionFile::EncryptionFile(std::string path, kube::HostPaths host_paths,
-                               kube::EncryptionRules rules)
+EncryptionFile::EncryptionFile(std::string path, HostPaths host_paths, kube::EncryptionRules rules)
     : path_(std::move(path)),
       host_paths_(std::move(host_paths)),
       encryption_(std::make_shared<kube::Encryption>(std::move(rules))) {}
 
-absl::StatusOr<std::shared_ptr<EncryptionFile>> EncryptionFile::Open(
-    const std::string& path, const kube::HostPaths& host_paths) {
+absl::StatusOr<std::shared_ptr<EncryptionFile>> EncryptionFile::Open(const std::string& path,
+                                                                     const HostPaths& host_paths) {
   if (path.empty()) return std::shared_ptr<EncryptionFile>();
   PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules,
                           ParseConfig(path, std::make_shared<kube::KmsPlugins>(), host_paths));

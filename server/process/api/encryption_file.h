@@ -15,8 +15,8 @@ namespace pintle::server {
 class EncryptionFile {
  public:
   // Null without a path. Errors: one line for the operator, with the flag and the file.
-  static absl::StatusOr<std::shared_ptr<EncryptionFile>> Open(
-      const std::string& path, const kube::HostPaths& host_paths = {});
+  static absl::StatusOr<std::shared_ptr<EncryptionFile>> Open(const std::string& path,
+                                                              const HostPaths& host_paths = {});
 
   std::shared_ptr<const kube::Encryption> encryption() const { return encryption_; }
   // Starts asking its KMS plugins for keys to write with. A command that only reads needs none.
@@ -25,10 +25,10 @@ class EncryptionFile {
   absl::Status Reload();
 
  private:
-  EncryptionFile(std::string path, kube::HostPaths host_paths, kube::EncryptionRules rules);
+  EncryptionFile(std::string path, HostPaths host_paths, kube::EncryptionRules rules);
 
   const std::string path_;
-  const kube::HostPaths host_paths_;
+  const HostPaths host_paths_;
   const std::shared_ptr<kube::Encryption> encryption_;
 };
 

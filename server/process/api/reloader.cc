@@ -1,4 +1,4 @@
-#include "server/process/startup/reloader.h"
+#include "server/process/api/reloader.h"
 
 #include <filesystem>
 #include <set>

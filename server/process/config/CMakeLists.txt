@@ -1,4 +1,4 @@
-pintle_sources(pintle_server
+pintle_sources(pintle_process
   COLD
     api_urls.cc
     apiserver_file.cc

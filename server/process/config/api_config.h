@@ -1,5 +1,6 @@
 // ApiConfig: what a member is told about the Kubernetes API that it serves: kube-apiserver's flags,
-// with --api- in front. A plain value; files are read by api_options.h.
+// with --api- in front. A plain value, which needs none of the API server's headers;
+// process/api/api_options.h reads the files and makes the API's own options.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +11,31 @@
 
 #include "absl/time/time.h"
 #include "net/tls/tls_policy.h"
-#include "server/kube/audit/audit_webhook_options.h"
-#include "server/kube/authentication/options.h"
 #include "server/process/config/log_rotation_options.h"
 
 namespace pintle::server {
+
+// --api-audit-webhook-*
+struct AuditWebhookConfig {
+  int64_t buffer_size = 10'000;  // events that wait
+  int64_t batch_max_size = 400;
+  absl::Duration batch_max_wait = absl::Seconds(30);
+  bool throttles = true;
+  double throttle_qps = 10;  // batches a second
+  int64_t throttle_burst = 15;
+  absl::Duration initial_backoff = absl::Seconds(10);
+  bool truncates = false;
+  int64_t truncate_max_batch_bytes = 10 << 20, truncate_max_event_bytes = 100 << 10;
+};
+
+// --api-oidc-*
+struct OidcConfig {
+  std::string issuer_url;  // empty: no ID tokens are accepted
+  std::string client_id, ca_file;
+  std::string username_claim = "sub";
+  std::string username_prefix, groups_claim, groups_prefix;
+  std::map<std::string, std::string> required_claims;
+};
 
 struct ApiConfig {
   // Certificate and key for its users, and whose certificates they may show. Without a certificate:
@@ -78,10 +99,10 @@ struct ApiConfig {
   std::string audit_policy_file;
   std::string audit_webhook_config_file;  // empty: none
   std::string audit_webhook_mode = "batch";
-  kube::AuditWebhookOptions audit_webhook;
+  AuditWebhookConfig audit_webhook;
   std::string egress_selector_config_file;
-  kube::OidcOptions oidc;                      // without an issuer: none
-  std::vector<std::string> oidc_signing_algs;  // empty: those of `oidc`
+  OidcConfig oidc;
+  std::vector<std::string> oidc_signing_algs;  // empty: the default
 
   std::string flags_from;  // a file with kube-apiserver's command line
   // What that command line implies (apiserver_flags.h).

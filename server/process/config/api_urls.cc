@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "server/process/config/flags.h"
 
 namespace pintle::server {
 namespace {
@@ -46,6 +47,19 @@ bool KnowsUsers(const Config& config) {
 bool ApiNeedsEtcdCertificate(const Config& config) {
   return !HasAuthenticationMethod(config) &&
          (config.client_tls.client_cert_auth || !config.client_tls.trusted_ca_file.empty());
+}
+
+absl::Status CheckNoApiSettings(const Config& config) {
+  const auto rejected = [](const std::string& why) {
+    return absl::FailedPreconditionError("this program has no Kubernetes API: " + why);
+  };
+  for (const Flag& flag : ApiFlags()) {
+    const std::string name(flag.name);
+    if (config.given.contains(name) && (name != "api-enabled" || config.api_enabled))
+      return rejected("remove --" + name);
+  }
+  if (config.api_listen_urls.empty()) return absl::OkStatus();
+  return rejected("a keyring implies one, so add --api-enabled=false");
 }
 
 absl::Status CheckApiUrls(const Config& config) {

@@ -25,6 +25,10 @@ bool KnowsUsers(const Config& config);
 // An API that knows no users has only the etcd port's client authentication, on its https URLs.
 bool ApiNeedsEtcdCertificate(const Config& config);
 
+// For a program without the API. FAILED_PRECONDITION, with the setting's name: one asks for the API
+// or configures it.
+absl::Status CheckNoApiSettings(const Config& config);
+
 // FAILED_PRECONDITION: it would be open to who must not reach it; one line that says what to do.
 absl::Status CheckApiUrls(const Config& config);
 

@@ -3,23 +3,20 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
-#include "object/model/document/path.h"
+#include "object/host_paths.h"
 #include "object/text.h"
 #include "object/yaml.h"
-#include "server/kube/authentication/claims.h"
-#include "server/kube/request/config_object.h"
 #include "server/process/config/default_host.h"
 
 namespace pintle::server {
 namespace {
-
-using kube::Json;
 
 using Arguments = std::vector<std::string>;
 
@@ -61,35 +58,35 @@ Arguments AfterProgram(Arguments words) {
   return words;
 }
 
-const Json& ApiServerContainer(const Json& pod) {
-  const Json& containers = At(pod, {"spec", "containers"});
-  for (const Json& container : containers) {
-    if (At(container, {"name"}) == "kube-apiserver" || containers.size() == 1) return container;
+YamlNode ApiServerContainer(const YamlNode& pod) {
+  const std::span<const YamlNode> containers = pod["spec"]["containers"].items();
+  for (const YamlNode& container : containers) {
+    if (container["name"].text() == "kube-apiserver" || containers.size() == 1) return container;
   }
-  return At(containers, {""});
+  return {};
 }
 
-std::optional<std::string> ValueOfVariable(const Json& variable,
+std::optional<std::string> ValueOfVariable(const YamlNode& variable,
                                            const std::map<std::string, std::string>& own) {
-  if (!variable.contains("valueFrom")) return StringAt(variable, {"value"});
-  if (const auto found = own.find(StringAt(variable, {"name"})); found != own.end())
+  if (variable.Find("valueFrom") == nullptr) return std::string(variable["value"].text());
+  if (const auto found = own.find(std::string(variable["name"].text())); found != own.end())
     return found->second;
-  const std::string field = StringAt(variable, {"valueFrom", "fieldRef", "fieldPath"});
+  const std::string_view field = variable["valueFrom"]["fieldRef"]["fieldPath"].text();
   if (field == "status.podIP" || field == "status.hostIP") return DefaultHost();
   return std::nullopt;
 }
 
 // A member on the host finds a mounted file at the volume's own path.
-kube::HostPaths HostPathsOf(const Json& pod, const Json& container) {
-  kube::HostPaths paths;
-  for (const Json& mount : At(container, {"volumeMounts"})) {
-    std::string inside = StringAt(mount, {"mountPath"});
+HostPaths HostPathsOf(const YamlNode& pod, const YamlNode& container) {
+  HostPaths paths;
+  for (const YamlNode& mount : container["volumeMounts"].items()) {
+    std::string inside(mount["mountPath"].text());
     if (inside.ends_with('/')) inside.pop_back();
-    for (const Json& volume : At(pod, {"spec", "volumes"})) {
-      std::string outside = StringAt(volume, {"hostPath", "path"});
-      if (mount.contains("subPath")) StrAppend(&outside, "/", StringAt(mount, {"subPath"}));
+    for (const YamlNode& volume : pod["spec"]["volumes"].items()) {
+      std::string outside(volume["hostPath"]["path"].text());
+      if (mount.Find("subPath") != nullptr) StrAppend(&outside, "/", mount["subPath"].text());
       std::error_code error;
-      if (At(volume, {"name"}) == At(mount, {"name"}) && volume.contains("hostPath") &&
+      if (volume["name"].text() == mount["name"].text() && volume.Find("hostPath") != nullptr &&
           std::filesystem::exists(outside, error))
         paths[inside] = outside;
     }
@@ -97,27 +94,31 @@ kube::HostPaths HostPathsOf(const Json& pod, const Json& container) {
   return paths;
 }
 
-absl::StatusOr<ApiServerCommand> CommandOfPod(const Json& pod,
+absl::StatusOr<ApiServerCommand> CommandOfPod(const YamlNode& pod,
                                               const std::map<std::string, std::string>& own) {
-  const Json& container = ApiServerContainer(pod);
-  Arguments words = kube::StringsOf(At(container, {"command"}));
-  for (std::string& word : kube::StringsOf(At(container, {"args"})))
-    words.push_back(std::move(word));
+  const YamlNode container = ApiServerContainer(pod);
+  Arguments words;
+  for (const YamlNode& part : {container["command"], container["args"]}) {
+    if (part.kind == YamlNode::Kind::kString) words.emplace_back(part.text());
+    for (const YamlNode& word : part.items()) {
+      if (word.kind == YamlNode::Kind::kString) words.emplace_back(word.text());
+    }
+  }
   if (words.empty()) return absl::InvalidArgumentError("the pod has no container kube-apiserver");
   std::vector<std::pair<std::string, std::string>> variables;
-  for (const Json& variable : At(container, {"env"})) {
+  for (const YamlNode& variable : container["env"].items()) {
     if (std::optional<std::string> value = ValueOfVariable(variable, own))
-      variables.emplace_back(StrCat("$(", StringAt(variable, {"name"}), ")"), *std::move(value));
+      variables.emplace_back(StrCat("$(", variable["name"].text(), ")"), *std::move(value));
   }
   words = AfterProgram(std::move(words));
-  kube::HostPaths host_paths = HostPathsOf(pod, container);
+  HostPaths host_paths = HostPathsOf(pod, container);
   for (std::string& word : words) {
     word = absl::StrReplaceAll(word, variables);
     if (Contains(word, "$("))
       return absl::InvalidArgumentError(word + " needs a variable; set it for the member");
     const size_t value = word.starts_with('-') ? word.find('=') + 1 : 0;
     if (word[value] == '/')
-      word = word.substr(0, value) + kube::PathOnHost(host_paths, word.substr(value));
+      word = word.substr(0, value) + PathOnHost(host_paths, word.substr(value));
   }
   return ApiServerCommand{std::move(words), std::move(host_paths)};
 }
@@ -129,7 +130,7 @@ absl::StatusOr<ApiServerCommand> ReadApiServerCommand(
   PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadTextFile(path));
   const absl::StatusOr<YamlStream> yaml = ReadYaml(text);
   if (yaml.ok() && yaml->FirstDocument()["kind"].text() == "Pod")
-    return CommandOfPod(YamlToJson<Json>(yaml->FirstDocument()), variables);
+    return CommandOfPod(yaml->FirstDocument(), variables);
   if (!yaml.ok() && (Contains(text, "containers:") || Contains(text, "\"containers\"")))
     return yaml.status();
   PINTLE_ASSIGN_OR_RETURN(Arguments words, SplitCommandLine(text));

@@ -8,8 +8,6 @@
 #include "absl/strings/str_replace.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "server/kube/audit/audit_policy.h"
-#include "server/kube/request/runtime_config.h"
 #include "server/process/config/apiserver_file.h"
 #include "server/process/config/apiserver_flag_table.h"
 #include "server/process/config/feature_gates.h"
@@ -144,15 +142,8 @@ absl::Status SetMemberFlag(const std::string& name, std::string value, Config& c
                           "--" + name);
 }
 
-// What a member would find wrong only when it starts.
-absl::Status CheckEarly(const std::string& name, const std::string& value) {
-  if (name == "runtime-config") return kube::ServedResources(SplitList(value)).status();
-  if (name == "audit-policy-file" && !value.empty()) return kube::AuditPolicy::Read(value).status();
-  return absl::OkStatus();
-}
-
-absl::Status TranslateFlag(const std::string& name, const std::string& value, Use use,
-                           Config& config) {
+absl::Status TranslateFlag(const std::string& name, const std::string& value,
+                           const ApiServerFlags::Check& check, Config& config) {
   const ApiServerFlag* flag = FindApiServerFlag(name);
   if (flag == nullptr) return absl::InvalidArgumentError(absl::StrCat("--", name, " is unknown"));
   if (name == "feature-gates") return ApplyFeatureGates(value, config);
@@ -162,7 +153,7 @@ absl::Status TranslateFlag(const std::string& name, const std::string& value, Us
                                            " has no effect in Pintle: ", std::string(flag->note)));
     return absl::OkStatus();
   }
-  if (use != Use::kMember) PINTLE_RETURN_IF_ERROR(CheckEarly(name, value));
+  if (check != nullptr) PINTLE_RETURN_IF_ERROR(check(name, value));
   return SetMemberFlag(name, value, config);
 }
 
@@ -219,7 +210,7 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
   config.api.host_paths = host_paths;
   PINTLE_RETURN_IF_ERROR(TranslateServing(rest, config));
   for (const auto& [name, value] : rest) {
-    absl::Status status = TranslateFlag(name, value, use, config);
+    absl::Status status = TranslateFlag(name, value, check, config);
     if (status.ok()) continue;
     const bool tunes_nothing = name.starts_with("audit-webhook-") && !has_audit_webhook;
     if (!tunes_nothing &&

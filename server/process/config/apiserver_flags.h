@@ -3,6 +3,7 @@
 // flag's name.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@ namespace pintle::server {
 struct ApiServerFlags {
   // A member gets kube-apiserver's defaults, and a test suite gets Pintle's.
   enum class Use { kMember, kEnvtest, kEnvtestWithControllers };
+  using Check = std::function<absl::Status(const std::string& name, const std::string& value)>;
 
   static absl::StatusOr<ApiServerFlags> Parse(const std::vector<std::string>& arguments, Use use);
   // For a member, from a file as in apiserver_file.h.
@@ -33,6 +35,9 @@ struct ApiServerFlags {
   Use use = Use::kMember;
   std::map<std::string, std::string> values;
   std::map<std::string, std::string> host_paths{};  // apiserver_file.h
+  // Rejects a value here that would otherwise stop the API's start, so that envtest can go on
+  // without an optional flag. May be null.
+  Check check{};
 };
 
 }  // namespace pintle::server

@@ -19,7 +19,6 @@
 #include "base/error_list.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
-#include "server/kube/request/runtime_config.h"
 #include "server/process/config/api_urls.h"
 #include "server/process/config/apiserver_flags.h"
 #include "server/process/config/apiserver_store.h"
@@ -490,9 +489,6 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
   if (base) base::AddErrors(errors, CheckSameStore(*base, config));
   if (base) base::AddErrors(errors, base->CheckKeepsAuditFiles(config));
   if (base) WarnOfEventStore(*base, config);
-  // An error stops the API's start.
-  if (!config.api.runtime_config.empty())
-    kube::ServedResources(config.api.runtime_config, &config.warnings).IgnoreError();
   if (config.unsafe_no_fsync) {
     config.warnings.push_back(
         "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");

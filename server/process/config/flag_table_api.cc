@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "re2/re2.h"
-#include "server/kube/authorization/authorization_config.h"
 #include "server/process/config/doubts.h"
 #include "server/process/config/flags.h"
 
@@ -24,7 +23,7 @@ FlagField<std::string> Tls(std::string net::TlsOptions::*field) {
   return [field](Config& config) -> std::string& { return config.api.tls.*field; };
 }
 template <typename T>
-FlagField<T> Oidc(T kube::OidcOptions::*field) {
+FlagField<T> Oidc(T OidcConfig::*field) {
   return [field](Config& config) -> T& { return config.api.oidc.*field; };
 }
 
@@ -62,13 +61,18 @@ absl::Status SetAllowedNames(Config& config, std::string_view value) {
 }
 
 absl::Status SetAuthorizationModes(Config& config, std::string_view value) {
+  constexpr std::string_view kModes[] = {"Node", "RBAC", "Webhook", "AlwaysAllow", "AlwaysDeny"};
   std::vector<std::string>& modes = config.api.authorization_modes;
   // To add to it would leave the API open.
   if (modes == std::vector<std::string>{"AlwaysAllow"}) modes.clear();
   const std::vector<std::string> added = SplitList(value);
   if (added.empty()) return absl::InvalidArgumentError("expected a mode such as RBAC");
   for (const std::string& mode : added) {
-    PINTLE_RETURN_IF_ERROR(kube::ParseAuthorizerType(mode).status());
+    if (std::ranges::count(kModes, mode) == 0) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the authorization mode ", Quoted(mode),
+                       " is not one of Node, RBAC, Webhook, AlwaysAllow and AlwaysDeny"));
+    }
     if (std::ranges::count(modes, mode) == 0) modes.push_back(mode);
   }
   return absl::OkStatus();
@@ -393,10 +397,8 @@ FlagField<int64_t> Rotation(int64_t LogRotation::*field) {
   return [field](Config& config) -> int64_t& { return config.api.audit_log_rotation.*field; };
 }
 
-using kube::AuditWebhookOptions;
-
 template <typename T>
-FlagField<T> AuditHook(T AuditWebhookOptions::*field) {
+FlagField<T> AuditHook(T AuditWebhookConfig::*field) {
   return [field](Config& config) -> T& { return config.api.audit_webhook.*field; };
 }
 
@@ -428,54 +430,53 @@ std::vector<Flag> AuditFlags() {
        OneOf(Api(&ApiConfig::audit_webhook_mode), {"batch", "blocking"})},
       {"api-audit-webhook-batch-buffer-size", "10000",
        "Audit events that may wait for the webhook; further ones are dropped.", false,
-       Number(AuditHook(&AuditWebhookOptions::buffer_size), 0, INT32_MAX)},
+       Number(AuditHook(&AuditWebhookConfig::buffer_size), 0, INT32_MAX)},
       {"api-audit-webhook-batch-max-size", "400", "Audit events in one batch.", false,
-       Number(AuditHook(&AuditWebhookOptions::batch_max_size), 0, INT32_MAX)},
+       Number(AuditHook(&AuditWebhookConfig::batch_max_size), 0, INT32_MAX)},
       DurationFlag("api-audit-webhook-batch-max-wait", "30s",
                    "Time after which a batch is sent that is not full.",
-                   AuditHook(&AuditWebhookOptions::batch_max_wait)),
+                   AuditHook(&AuditWebhookConfig::batch_max_wait)),
       {"api-audit-webhook-batch-throttle-burst", "15",
        "Batches that may be sent at once after a pause.", false,
-       Number(AuditHook(&AuditWebhookOptions::throttle_burst), 0, INT32_MAX)},
+       Number(AuditHook(&AuditWebhookConfig::throttle_burst), 0, INT32_MAX)},
       {"api-audit-webhook-batch-throttle-enable", "true", "Limit the rate of batches.", true,
-       Truth(AuditHook(&AuditWebhookOptions::throttles))},
+       Truth(AuditHook(&AuditWebhookConfig::throttles))},
       {"api-audit-webhook-batch-throttle-qps", "10", "Batches per second.", false,
        SetAuditWebhookRate},
       DurationFlag("api-audit-webhook-initial-backoff", "10s",
                    "Time before a failed batch is first sent again.",
-                   AuditHook(&AuditWebhookOptions::initial_backoff)),
+                   AuditHook(&AuditWebhookConfig::initial_backoff)),
       {"api-audit-webhook-truncate-enabled", "false",
        "Drop the request and response bodies of large audit events.", true,
-       Truth(AuditHook(&AuditWebhookOptions::truncates))},
+       Truth(AuditHook(&AuditWebhookConfig::truncates))},
       {"api-audit-webhook-truncate-max-batch-size", "10485760",
        "With truncation, the bytes in one batch.", false,
-       ByteSize(Number(AuditHook(&AuditWebhookOptions::truncate_max_batch_bytes), 0, INT64_MAX))},
+       ByteSize(Number(AuditHook(&AuditWebhookConfig::truncate_max_batch_bytes), 0, INT64_MAX))},
       {"api-audit-webhook-truncate-max-event-size", "102400",
        "With truncation, the bytes in one event.", false,
-       ByteSize(Number(AuditHook(&AuditWebhookOptions::truncate_max_event_bytes), 0, INT64_MAX))},
+       ByteSize(Number(AuditHook(&AuditWebhookConfig::truncate_max_event_bytes), 0, INT64_MAX))},
   };
 }
 
 std::vector<Flag> OidcFlags() {
-  using kube::OidcOptions;
   return {
       {"api-oidc-issuer-url", "",
        "Issuer URL (https) of the OpenID Connect (OIDC) provider whose ID tokens are accepted.",
-       false, Text(Oidc(&OidcOptions::issuer_url))},
+       false, Text(Oidc(&OidcConfig::issuer_url))},
       {"api-oidc-client-id", "", "OIDC client ID that tokens must be issued for.", false,
-       Text(Oidc(&OidcOptions::client_id))},
+       Text(Oidc(&OidcConfig::client_id))},
       {"api-oidc-ca-file", "", "CA bundle for the OIDC provider (default: system roots).", false,
-       Path(Oidc(&OidcOptions::ca_file))},
+       Path(Oidc(&OidcConfig::ca_file))},
       {"api-oidc-username-claim", "sub", "OIDC claim to use as the username.", false,
-       Text(Oidc(&OidcOptions::username_claim))},
+       Text(Oidc(&OidcConfig::username_claim))},
       {"api-oidc-username-prefix", "",
        "Prefix for OIDC usernames; '-': none (default: the issuer URL and #, or none for the email "
        "claim).",
-       false, Text(Oidc(&OidcOptions::username_prefix))},
+       false, Text(Oidc(&OidcConfig::username_prefix))},
       {"api-oidc-groups-claim", "", "OIDC claim to use as the user's groups.", false,
-       Text(Oidc(&OidcOptions::groups_claim))},
+       Text(Oidc(&OidcConfig::groups_claim))},
       {"api-oidc-groups-prefix", "", "Prefix for OIDC group names.", false,
-       Text(Oidc(&OidcOptions::groups_prefix))},
+       Text(Oidc(&OidcConfig::groups_prefix))},
       {"api-oidc-required-claim", "",
        "Claims required in an ID token, as comma-separated claim=value pairs.", false,
        SetRequiredClaims},

@@ -1,4 +1,4 @@
-pintle_sources(pintle_server
+pintle_sources(pintle_process
   COLD
     hidden_tokens.cc
     join_objects.cc

@@ -1,6 +1,5 @@
-pintle_sources(pintle_server
+pintle_sources(pintle_process
   COLD
-    audit_file.cc
     journal_sink.cc
     log_rotation.cc
     logging.cc

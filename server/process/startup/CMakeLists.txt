@@ -1,15 +1,13 @@
-pintle_sources(pintle_server
+pintle_sources(pintle_process
   COLD
-    api_access.cc
-    api_options.cc
     archiving.cc
     backup_sidecar.cc
-    encryption_file.cc
     etcd_files.cc
     file_limits.cc
     founding.cc
     grown_marker.cc
     memory_limits.cc
+    keyring_certificates.cc
     keyring_check.cc
     known_data.cc
     listeners.cc
@@ -17,7 +15,6 @@ pintle_sources(pintle_server
     notify.cc
     port_guards.cc
     proc.cc
-    reloader.cc
     request_log.cc
     start_progress.cc
     tls_policies.cc)

@@ -22,23 +22,20 @@ endforeach()
 embed(chart.min.js ${CHART_JS})
 configure_file(page_files.cc.in page_files.cc @ONLY)
 
-pintle_sources(pintle_server
+pintle_sources(pintle_process
   COLD
     ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-    api_pages.cc
-    api_paths.cc
     client_pages.cc
     cluster_requests.cc
-    cluster_sign_ins.cc
     disk_usage.cc
     history.cc
     key_sizes.cc
     member_reports.cc
-    name_search.cc
     other_members.cc
     overview.cc
     page_answers.cc
     request_totals.cc
-    sign_in_record.cc
-    sign_ins.cc
     top.cc)
+# What only the Kubernetes API's port serves.
+pintle_sources(pintle_server
+  COLD api_pages.cc api_paths.cc cluster_sign_ins.cc name_search.cc sign_in_record.cc sign_ins.cc)

@@ -7,7 +7,7 @@
 #include <span>
 
 #include "net/grpc/grpc_stats.h"
-#include "server/kube/metrics/response_totals.h"
+#include "server/activity/response_totals.h"
 
 namespace pintle::server::webui {
 namespace {
@@ -87,7 +87,7 @@ History::Window WindowOf(const json& report) {
     const json& window = report.at("window");
     return {.seconds = window.at("seconds"),
             .etcd = ParseTotals(window.at("etcd"), net::GrpcMethodStats::kEdges),
-            .api = ParseTotals(window.at("api"), kube::ResponseTotals::kEdges),
+            .api = ParseTotals(window.at("api"), activity::ResponseTotals::kEdges),
             .wal_syncs = ParseTotals(window.at("walSyncs"), History::kWalSyncEdges),
             .watches = window.at("watches"),
             .slow_watches = window.at("slowWatches")};

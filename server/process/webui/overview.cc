@@ -160,15 +160,15 @@ Facts AlarmsOf(const kv::ReadView& view) {
   return alarms;
 }
 
-std::vector<RequestTotals> ApiTotals(const kube::ResponseTotals* responses) {
-  using enum kube::ResponseTotals::Kind;
-  static const kube::ResponseTotals& none = *new kube::ResponseTotals;
+std::vector<RequestTotals> ApiTotals(const activity::ResponseTotals* responses) {
+  using enum activity::ResponseTotals::Kind;
+  static const activity::ResponseTotals& none = *new activity::ResponseTotals;
   std::vector<RequestTotals> kinds;
   for (const auto& [name, kind] :
        {std::pair("read", kRead), {"write", kWrite}, {"stream", kStream}}) {
-    kube::ResponseTotals::Totals totals = (responses == nullptr ? none : *responses).Read(kind);
-    kinds.push_back({name, kube::ResponseTotals::kEdges, std::move(totals.counts), totals.errors,
-                     totals.rejected});
+    activity::ResponseTotals::Totals totals = (responses == nullptr ? none : *responses).Read(kind);
+    kinds.push_back({name, activity::ResponseTotals::kEdges, std::move(totals.counts),
+                     totals.errors, totals.rejected});
   }
   return kinds;
 }

@@ -19,8 +19,8 @@
 
 #include "net/http/http.h"
 #include "server/activity/activity.h"
+#include "server/activity/response_totals.h"
 #include "server/health/survey.h"
-#include "server/kube/metrics/response_totals.h"
 #include "server/metrics/metrics.h"
 #include "server/process/webui/disk_usage.h"
 #include "server/process/webui/history.h"
@@ -40,7 +40,7 @@ struct OverviewOptions {
   // Where a page of etcd's port finds the workloads; 0: no API port has the web UI.
   uint16_t api_port = 0;
   bool api_secure = false;
-  const kube::ResponseTotals* api_responses = nullptr;
+  const activity::ResponseTotals* api_responses = nullptr;
   std::shared_ptr<activity::Activity> activity;
   MemberReports::Ask ask_member;
 };

@@ -10,6 +10,7 @@
 #include <sstream>
 #include <string>
 
+#include "server/process/api/api_options.h"
 #include "server/process/config/apiserver_flag_table.h"
 #include "server/process/config/config.h"
 #include "server/process/config/flags.h"
@@ -152,7 +153,7 @@ TEST(ApiServerFlags, WhatInstallersPassStartsWithAWarningThatNamesIt) {
   for (const auto& [flag, warning] : cases) {
     const absl::StatusOr<Config> config = FromFile(kOnLoopback + flag);
     ASSERT_TRUE(config.ok()) << config.status();
-    EXPECT_THAT(config->warnings, ElementsAre(HasSubstr(warning)));
+    EXPECT_THAT(AllWarningsOf(*config), ElementsAre(HasSubstr(warning)));
   }
 }
 

@@ -5,8 +5,8 @@
 #include "net/server.h"
 #include "server/archive/writer/archiver.h"
 #include "server/etcd/etcd_face.h"
+#include "server/process/api/api_options.h"
 #include "server/process/config/config.h"
-#include "server/process/startup/api_options.h"
 #include "server/process/startup/memory_limits.h"
 #include "server/replica/core/member_options.h"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/metrics/response_totals.h"
+#include "server/activity/response_totals.h"
 #include "server/process/webui/api_paths.h"
 #include "server/process/webui/disk_usage.h"
 #include "server/process/webui/history.h"
@@ -178,11 +178,11 @@ TEST(HistoryTest, MarksEachNewTermOfALeaderButNotTheFirst) {
 }
 
 TEST(ResponseTotalsTest, ServerErrorsAndOverloadAreFailuresAndClientErrorsAreNot) {
-  using Kind = kube::ResponseTotals::Kind;
-  kube::ResponseTotals responses;
+  using Kind = activity::ResponseTotals::Kind;
+  activity::ResponseTotals responses;
   for (const int status : {201, 403, 409, 429, 500, 503, 504})
     responses.Observe(Kind::kWrite, status, 0.001);
-  const kube::ResponseTotals::Totals writes = responses.Read(Kind::kWrite);
+  const activity::ResponseTotals::Totals writes = responses.Read(Kind::kWrite);
   EXPECT_EQ(RequestTotals{.counts = writes.counts}.count(), 7);
   EXPECT_EQ(writes.errors, 4);
   EXPECT_EQ(writes.rejected, 2);

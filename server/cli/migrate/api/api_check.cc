@@ -13,8 +13,8 @@
 #include "server/cli/migrate/api/api_server.h"
 #include "server/cli/migrate/api/stored_objects.h"
 #include "server/kube/kube_face.h"
-#include "server/process/startup/api_options.h"
-#include "server/process/startup/encryption_file.h"
+#include "server/process/api/api_options.h"
+#include "server/process/api/encryption_file.h"
 #include "server/process/startup/tls_policies.h"
 
 namespace pintle::server::cli {
@@ -64,8 +64,8 @@ class ApiFindings {
     if (findings_.size() == before)
       Add(Finding::Level::kOk, health::kinds::kFlagsCheck,
           "Pintle accepts the flags of " + server.origin);
-    const std::vector<std::string> own = member.ReadConfig().value_or(Config()).warnings;
-    for (const std::string& warning : config->warnings) {
+    const std::vector<std::string> own = AllWarningsOf(member.ReadConfig().value_or(Config()));
+    for (const std::string& warning : AllWarningsOf(*config)) {
       if (std::ranges::count(own, warning) == 0)
         Add(Finding::Level::kWarning, health::kinds::kFlagsCheck, warning);
     }
@@ -76,7 +76,7 @@ class ApiFindings {
       Require(health::kinds::kFlagsCheck, kube::KubeFace::Check(*options));
   }
 
-  kube::Encryption::RulesPtr Keys(const std::string& path, const kube::HostPaths& host_paths = {}) {
+  kube::Encryption::RulesPtr Keys(const std::string& path, const HostPaths& host_paths = {}) {
     const auto file = EncryptionFile::Open(path, host_paths);
     if (!Require(health::kinds::kFilesCheck, file.status()) || *file == nullptr) return nullptr;
     return (*file)->encryption()->rules();
@@ -95,8 +95,8 @@ std::string EncryptionFileOf(const absl::StatusOr<ApiServer>& server) {
   return server.ok() ? server->Flag("encryption-provider-config") : "";
 }
 
-kube::HostPaths HostPathsOf(const absl::StatusOr<ApiServer>& server) {
-  return server.ok() ? server->flags.host_paths : kube::HostPaths();
+HostPaths HostPathsOf(const absl::StatusOr<ApiServer>& server) {
+  return server.ok() ? server->flags.host_paths : HostPaths();
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ absl::Status SetKubeadmEtcdImage(const std::string& image) {
   const size_t name = image.rfind(kName);
   if (name == std::string::npos)
     return absl::InvalidArgumentError("kubeadm needs an image named REPOSITORY/etcd:TAG");
-  const kube::HostPaths none;
+  const HostPaths none;
   PINTLE_ASSIGN_OR_RETURN(const kube::Callee admin,
                           kube::ReadWebhookKubeconfig({"/etc/kubernetes/admin.conf", none}));
   const std::shared_ptr<net::MemoryFile> ca = net::MemoryFile::Of(admin.authorities);

@@ -16,6 +16,7 @@
 #include "server/convert/takeover/live_files.h"
 #include "server/convert/takeover/rehearsal.h"
 #include "server/etcd/auth/auth_jwt.h"
+#include "server/process/api/api_options.h"
 #include "server/process/logging/logging.h"
 #include "server/process/startup/etcd_files.h"
 #include "server/storage/file_system.h"
@@ -83,7 +84,7 @@ class Checks {
                                 file.empty() ? "" : files_->ReadWhole(file).value_or(""),
                                 installation_.launch.environment),
         std::back_inserter(findings_));
-    for (const std::string& warning : config_.warnings)
+    for (const std::string& warning : AllWarningsOf(config_))
       Add(Level::kWarning, health::kinds::kFlagsCheck, warning);
     if (findings_.size() == before)
       Add(Level::kOk, health::kinds::kFlagsCheck, "Pintle accepts all of etcd's settings");
