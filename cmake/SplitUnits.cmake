@@ -10,8 +10,7 @@ set(split_pintle_kube_cold "/kube/(admission|authentication|authorization|webhoo
 set(split_pintle_process_cold "/(webui|config|keyring)/")
 set(split_pintle_server_cold
   "/cli/(past|undo|salvage|inspect)/"
-  "/cli/(backup|certs|chart|cluster|member|status|upgrade)/"
-  "/cli/(core|host|client|command)/|/process/")
+  "/cli/(backup|certs|chart|cluster|member|status|upgrade)/")
 
 set(split_replica_test "/replica/[a-h][^/]*$" "/replica/[i-p][^/]*$")
 set(split_kube_test "/kube/handlers/" "/kube/(admission|allocator|apiextensions)/")

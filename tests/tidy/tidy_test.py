@@ -28,6 +28,22 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_namespace, "object/model/kinds/x.cc", "namespace pintle::server::kube {")
         self.passes(rules.check_namespace, "object/model/cel/library/x.cc", "namespace pintle::model::cel {")
 
+    def test_the_store_stands_alone(self):
+        rule = rules.check_store_stands_alone
+        for path in ("server/server.cc", "server/process/config/x.h", "server/process/x.cc", "server/process/webui/overview.cc",
+                     "server/etcd/kubernetes/x.cc", "server/cli/command/serve.cc"):
+            for header in ("server/kube/kube_face.h", "object/model/document/json.h", "client/json.h",
+                           "server/process/api/embedded_api.h", "server/process/webui/api_pages.h"):
+                self.fails(rule, path, f'#include "{header}"')
+        self.passes(rule, "server/server.cc", '#include "server/process/kubernetes_api.h"')
+        self.passes(rule, "server/process/api/x.cc", '#include "server/kube/kube_face.h"')
+        self.fails(rule, "server/loose.cc", "")
+
+    def test_the_replica_knows_no_kubernetes_keys(self):
+        self.fails(rules.check_layers, "server/replica/space/x.cc", '#include "object/storage_key.h"')
+        self.fails(rules.check_layers, "server/replica/space/x.cc", '#include "server/etcd/kubernetes/kind_filter.h"')
+        self.passes(rules.check_layers, "server/etcd/kubernetes/x.cc", '#include "object/storage_key.h"')
+
     def test_kube_seams(self):
         for path, text in (("admission/x.cc", '#include "server/replica/local_member.h"'),
                            ("registry/x.h", "void F(const kv::ReadView& view);"),
