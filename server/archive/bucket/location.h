@@ -30,7 +30,9 @@ struct Location {
   absl::Duration retry_time = absl::Seconds(30);  // from the first failure of an outage
   absl::Duration max_retry_after{};  // a Retry-After up to this is obeyed even past `retry_time`
   void (*warn)(const std::string&) = nullptr;  // about retries that take long; from any thread
-  bool (*is_interrupted)() = nullptr;          // ends a pause for a Retry-After; from any thread
+  // Ends any pause between two attempts, and the request then fails. It does not end a transfer, or
+  // the removal of a failed upload's parts. From any thread.
+  bool (*is_interrupted)() = nullptr;
 };
 
 // nullopt: the URL has another scheme.

@@ -106,7 +106,9 @@ class S3Bucket final : public ObjectBucket {
     }
     if (done.ok()) done = SendPart(upload, part);
     if (done.ok()) done = Complete(upload);
-    if (!done.ok()) client_->Send({"DELETE", upload.key, {{"uploadId", upload.id}}}).IgnoreError();
+    if (!done.ok())
+      client_->Send({"DELETE", upload.key, {{"uploadId", upload.id}}}, S3Client::Purpose::kCleanup)
+          .IgnoreError();
     return done;
   }
 

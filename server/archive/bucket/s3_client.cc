@@ -18,13 +18,12 @@ S3Client::S3Client(const Location& location, S3Address address, AwsProfile profi
       credentials_(location, std::move(profile), is_cancelled_, {curl_.get(), address_.sts_url}),
       signing_{address_.region} {}
 
-absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request) {
+absl::StatusOr<S3Client::Response> S3Client::Send(const S3Request& request, Purpose purpose) {
   constexpr int kMaxCorrections = 3;  // region, clock and credentials
   constexpr int kQuietAttempts = 3;
   int corrections = 0;
   bool has_renewed = false;
-  // The removal of a failed upload's parts gets the usual time of its own, also after a signal.
-  const bool is_cleanup = request.method == "DELETE" && request.query.contains("uploadId");
+  const bool is_cleanup = purpose == Purpose::kCleanup;
   std::optional<absl::Time> outage_start;
   for (int attempt = 1;; ++attempt) {
     const Signing used = signing();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <random>
@@ -26,12 +27,17 @@ class S3Client {
     std::map<std::string, std::string> headers;
   };
 
+  // A cleanup removes what a failed request has left behind. That failure has used up the time for
+  // the outage, and may have been a signal. So a cleanup gets the usual retry time for itself, and
+  // neither a signal nor a long Retry-After changes that.
+  enum class Purpose : uint8_t { kWork, kCleanup };
+
   S3Client(const Location& location, S3Address address, AwsProfile profile,
            std::unique_ptr<CurlClient> curl);
 
   // The path is a key; without one, the request is for a listing. NOT_FOUND: a GET or DELETE found
   // no such key. Every other error is UNAVAILABLE, since it says nothing about the files.
-  absl::StatusOr<Response> Send(const S3Request& request);
+  absl::StatusOr<Response> Send(const S3Request& request, Purpose purpose = Purpose::kWork);
   // Within a second.
   void Cancel();
 
