@@ -14,7 +14,9 @@
 #include "absl/time/time.h"
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
+#include "kv/store.h"
 #include "server/archive/writer/archiver.h"
+#include "server/replica/time/journal.h"
 
 namespace pintle::server::archive {
 
@@ -26,11 +28,14 @@ class ArchivedMember final : public replica::Clock {
   };
 
   ArchivedMember(std::shared_ptr<Bucket> bucket, absl::Time start)
-      : bucket_(std::move(bucket)), now_(start) {}
+      : bucket_(std::move(bucket)), began_(start), now_(start) {
+    chain_.Begin({.id = 1, .start = {1, 1}, .began = start});
+    state_->PutUnhashedMeta(replica::kEpochsMeta, EncodeEpochChain(chain_));
+    AddStamp();
+  }
 
   absl::Time Now() const override { return now_; }
   int64_t revision() const { return revision_; }
-  replica::ArchiveFeed& feed() const { return *feed_; }
   bool Has(const std::string& key) const { return live_.contains(key); }
 
   // Again for a restart, or with another ID for a leader change.
@@ -42,6 +47,8 @@ class ArchivedMember final : public replica::Clock {
   // One revision. Returns its records.
   kv::BackendBatch Apply(const std::vector<Write>& writes, const std::string& author) {
     kv::BackendBatch batch;
+    AddStamp();
+    journal_.AddAuthor(revision_, author);
     ++revision_;
     for (const Write& write : writes) {
       const auto sub = static_cast<uint32_t>(batch.ops.size());
@@ -58,8 +65,6 @@ class ArchivedMember final : public replica::Clock {
       batch.Put(kv::RecordKey({revision_, sub}, !write.value), kv::EncodeKeyValue(pair));
     }
     store_.Apply(batch).IgnoreError();
-    feed_->local_marks().NoteTime(revision_ - 1, {revision_, now_});
-    feed_->local_marks().NoteAuthor(revision_, author);
     return batch;
   }
 
@@ -68,6 +73,7 @@ class ArchivedMember final : public replica::Clock {
     if (holds && feed_->NeedsHold(revision_)) feed_->Hold(Freeze());
     kv::BackendBatch batch;
     batch.dead = std::make_shared<const std::deque<kv::DeadRecord>>(std::exchange(dead_, {}));
+    journal_.DropThrough(compacted_);
     compacted_ = revision_;
     batch.Put(kv::ScheduledCompactionKey(), kv::EncodeNumber(compacted_));
     store_.Apply(batch).IgnoreError();
@@ -76,12 +82,13 @@ class ArchivedMember final : public replica::Clock {
   // Five seconds pass, and the archiver does what is due.
   void Tick() {
     now_ += absl::Seconds(5);
-    const Capture capture{
-        .store = Freeze(),
-        .origin = {1, replica::FirstTimeline(1), {1}},
-        .status = {.member_id = member_id_, .leader_id = member_id_, .is_leader = true},
-        .time = now_,
-        .is_current = true};
+    Capture capture{.store = Freeze(),
+                    .origin = {1, replica::FirstTimeline(1), {1}},
+                    .status = {.member_id = member_id_, .leader_id = member_id_, .is_leader = true},
+                    .time = now_,
+                    .is_current = true,
+                    .clock = replica::Stamp{1, now_ - began_, now_}};
+    capture.origin.epochs = chain_;
     while (archiver_ && archiver_->IsDue(/*is_leader=*/true)) archiver_->Step(capture);
   }
 
@@ -92,12 +99,33 @@ class ArchivedMember final : public replica::Clock {
     int64_t version = 0;
   };
 
-  replica::HeldStore Freeze() const { return {store_.NewSnapshot(), compacted_, revision_}; }
+  void AddStamp() {
+    journal_.AddStamp(
+        {.revision = revision_, .time = now_, .epoch_number = 1, .elapsed = now_ - began_});
+  }
+
+  // Each revision counts as one log entry.
+  replica::HeldStore Freeze() {
+    chain_.end = {static_cast<uint64_t>(revision_), revision_};
+    journal_.Flush();
+    state_->Write(kv::Sequence(++writes_), /*term=*/1).IgnoreError();
+    state_->Publish();
+    kv::BackendBatch batch;
+    batch.Put(kv::StateKey(), kv::EncodeState({kv::Sequence(chain_.end.index), revision_}));
+    store_.Apply(batch).IgnoreError();
+    return {store_.NewSnapshot(), compacted_, revision_};
+  }
 
   const std::shared_ptr<Bucket> bucket_;
   const std::shared_ptr<replica::ArchiveFeed> feed_ = std::make_shared<replica::ArchiveFeed>();
+  const absl::Time began_;
   absl::Time now_;
   kv::MemoryBackend store_;
+  // It writes only the journal and the epochs to `store_`, and knows none of the records there.
+  const std::unique_ptr<kv::Store> state_ = kv::Store::Open(store_, {}).value();
+  uint64_t writes_ = 0;  // of `state_`
+  replica::JournalWriter journal_{*state_};
+  replica::EpochChain chain_;
   std::map<std::string, Live> live_;
   std::deque<kv::DeadRecord> dead_;
   int64_t revision_ = 1;

@@ -35,6 +35,7 @@ pintle_sources(pintle_archive
     reader/base_choice.cc
     reader/catalog.cc
     reader/cluster_series.cc
+    reader/format1.cc
     reader/in_parallel.cc
     reader/index_reader.cc
     reader/lead.cc
@@ -50,11 +51,9 @@ pintle_sources(pintle_archive
     writer/base_writer.cc
     writer/capture.cc
     writer/indexer.cc
-    writer/previous_release/before_the_rise.cc
-    writer/previous_release/format1.cc
-    writer/previous_release/running_time.cc
     writer/retention.cc
     writer/run_group.cc
+    writer/running_time.cc
     writer/segment_writer.cc
     writer/series_finder.cc
     writer/series_index.cc)

@@ -58,7 +58,6 @@ pintle_sources(pintle_member
     peers/peer_session.cc
     peers/peer_stream.cc
     peers/raft_codec.cc
-    previous_release/local_marks.cc
     recovery/force_new_cluster.cc
     recovery/recovery.cc
     requests/cost_check.cc

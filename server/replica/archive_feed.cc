@@ -77,7 +77,6 @@ void ArchiveFeed::Release(int64_t archived_revision) {
     if (std::exchange(released_, archived_revision) != archived_revision) NoteProgress();
   }
   DropHeldThrough(archived_revision);
-  local_marks_.Release(archived_revision);
 }
 
 int64_t ArchiveFeed::released() const {

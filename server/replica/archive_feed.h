@@ -12,7 +12,6 @@
 
 #include "base/mutex.h"
 #include "kv/backend.h"
-#include "server/replica/previous_release/local_marks.h"
 
 namespace pintle::server::replica {
 
@@ -21,7 +20,6 @@ struct HeldStore {
   std::shared_ptr<const kv::BackendReader> content;
   int64_t compacted = -1;
   int64_t revision = 0;
-  bool is_whole = true;  // false: it lacks the records up to `compacted` that are still live
 
   bool Continues(int64_t archived) const { return compacted <= archived && archived < revision; }
 };
@@ -57,10 +55,7 @@ class ArchiveFeed {
   size_t held_count() const;
   uint64_t held_bytes() const;
 
-  LocalMarks& local_marks() { return local_marks_; }
-
  private:
-  LocalMarks local_marks_;
   std::atomic<uint64_t> progress_ = 0;
   mutable base::Mutex mutex_;
   int64_t released_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -42,7 +42,7 @@ std::vector<std::string> NamesOf(const ArchiveLocation::Run& run, const ArchiveL
     const std::string leaf =
         absl::StrCat(run.series, ".", absl::Hex(file->name.epoch_id, absl::kZeroPad16));
     // A run of a clone may end before the fork, and so be a part of both leaves.
-    if (!file->name.is_format1() && (history.Has(*file->end) || file->time > run.end->time) &&
+    if ((history.Has(*file->end) || file->time > run.end->time) &&
         std::ranges::count(names, leaf) == 0)
       names.push_back(leaf);
   }
@@ -59,10 +59,9 @@ absl::Status ArchiveChecks::CheckCurrent(const std::string& series) {
   if (moment.revision != end.revision || PairsOf(*store->view()).value() != *end.pairs)
     return absl::InternalError("the newest state of " + series + " is not its cluster's");
   const std::string unrevised = UnrevisedStateOf(*store->view());
-  // Format 1 has only the leases of keys.
+  // A damaged file may have had the only record of a lease without keys.
   const auto users = [](const std::string& text) { return text.substr(0, text.find(", lease")); };
-  if (history_.rise_index == SIZE_MAX || is_damaged_ ? users(unrevised) == users(*end.unrevised)
-                                                     : unrevised == *end.unrevised)
+  if (is_damaged_ ? users(unrevised) == users(*end.unrevised) : unrevised == *end.unrevised)
     return absl::OkStatus();
   return absl::InternalError(absl::StrCat("the newest state of ", series, " has ", unrevised,
                                           " instead of ", *end.unrevised));
@@ -99,9 +98,8 @@ absl::Status ArchiveChecks::CheckUnnamed(bool may_ask) {
   if (runs_.empty()) return absl::OkStatus();
   const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, "");
   if (catalog.ok()) return Violation("without --series", CheckLatest(*catalog));
-  // Nothing shows whose series it is if its files are corrupt, or of format 1.
-  if ((may_ask || is_damaged_ || deps_.location.HasRivalOfFormat1()) &&
-      absl::StrContains(base::AdviceOf(catalog.status()), "--series"))
+  // Nothing shows whose series it is if its files are corrupt.
+  if ((may_ask || is_damaged_) && absl::StrContains(base::AdviceOf(catalog.status()), "--series"))
     return absl::OkStatus();
   return Violation("the archive cannot be opened without --series", catalog.status());
 }
@@ -143,8 +141,6 @@ absl::Status ArchiveChecks::CheckCatalog(const Catalog& catalog) {
 bool ArchiveChecks::MustReach(const Run& run) const {
   if (run.series == runs_.back().series) return true;
   if (!IsRecovered() || is_damaged_ || runs_.back().end->writer != &history_) return false;
-  // Nothing in the files says which of several such series the recovery continues.
-  if (deps_.location.HasRivalOfFormat1()) return false;
   const ArchiveLocation::Runs earlier = deps_.location.RunsOf(*history_.parent);
   return !earlier.empty() && run.series == earlier.back().series;
 }
@@ -217,7 +213,7 @@ absl::Status ArchiveChecks::CheckMoment(const Moment& moment, const History& his
   if (PairsOf(*(*store)->view()).value() != *written->pairs)
     return absl::InternalError("the archive has another state at " + subject);
   // The first base may be from after the point.
-  if (is_damaged_ || run == runs_.end() || revision <= run->first_format2) return absl::OkStatus();
+  if (is_damaged_ || run == runs_.end() || revision <= run->first) return absl::OkStatus();
   // A longer history has this one's last revision too, with later users.
   if (revision == history.end().revision && !history.end().next.empty()) return absl::OkStatus();
   ++deps_.outcome.faults["archived-users-compared"];

@@ -1,8 +1,7 @@
 // WrongClocks: when the wall clocks of a simulation were wrong, and what may follow from that.
 //
 // A minority of wrong clocks excuses nothing. Times may be refused only if a leader has not heard
-// a majority of right clocks, or if a wrong clock has had the say: that of a majority, or a
-// member's own before the feature level rose.
+// a majority of right clocks, or if a majority of them was wrong.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +20,6 @@ struct WrongClocks {
     absl::Time from;
     absl::Time to = absl::InfiniteFuture();
     bool has_majority = false;
-    bool dates_format1 = false;
   };
   // Members measure each other every few seconds, and a lost or cut link delays that.
   static constexpr absl::Duration kMeasuredWithin = absl::Seconds(12);
@@ -33,8 +31,7 @@ struct WrongClocks {
         episodes, [&](const Episode& each) { return std::ranges::count(each.places, place) > 0; });
   }
   bool has_misdated() const {
-    return std::ranges::any_of(
-        episodes, [](const Episode& each) { return each.has_majority || each.dates_format1; });
+    return std::ranges::any_of(episodes, [](const Episode& each) { return each.has_majority; });
   }
   bool HasDoubted(absl::Time from, absl::Time to) const {
     const auto first = std::ranges::lower_bound(doubts, from);
@@ -52,8 +49,7 @@ struct WrongClocks {
       const absl::Time to = each.to + kMeasuredWithin;
       const bool is_noticed = absl::AbsDuration(each.error) >= kObviousError && IsRightAt(first) &&
                               first < each.from && IsRightAt(last) && to < last;
-      return (each.has_majority || each.dates_format1) && !is_noticed &&
-             each.from - shift <= time && time <= to + shift;
+      return each.has_majority && !is_noticed && each.from - shift <= time && time <= to + shift;
     });
   }
   bool IsRightAt(absl::Time time) const {

@@ -19,18 +19,14 @@ absl::Status ArchiveLocation::Add(const std::string& path, std::string bytes, Up
   const std::vector<std::string> parts = absl::StrSplit(path, '/');
   const std::optional<archive::FileName> name = archive::ParseFileName(parts.back());
   if (!name || parts.size() != (name->is_base() ? 3 : 4) ||
-      parts[1] != (name->is_base() ? "base" : "log") || path == archive::GuardPath(parts[0]))
+      parts[1] != (name->is_base() ? "base" : "log"))
     return absl::OkStatus();
   const History& history = *added.writer;
   const LogPoint* const written = history.Find(name->last);
   if (written == nullptr || name->index >= history.log.size() ||
       history.log[name->index]->revision > name->last)
     return absl::InternalError(path + " names a state that its cluster never had");
-  // Release 1.2.0 must read all that is archived before the rise, and nothing after it.
-  if (name->is_format1() ? name->last > history.rise_revision()
-                         : name->last < history.rise_revision() ||
-                               (name->has_records() && name->first <= history.rise_revision()))
-    return absl::InternalError(path + " has the wrong format for its revisions");
+  if (!name->has_epoch()) return absl::InternalError(path + " names no epoch");
   added.end = history.log[std::max<size_t>(name->index, written->index())];
   added.series = parts[0];
   added.name = *name;
@@ -114,19 +110,6 @@ bool ArchiveLocation::IsShared(const std::string& series, const History& history
                              [&](const Upload* file) { return !history.Has(*file->end); });
 }
 
-bool ArchiveLocation::HasRivalOfFormat1() const {
-  std::map<uint64_t, std::map<std::string, bool>> timelines;
-  for (const auto& [path, upload] : uploads_) {
-    if (upload.end != nullptr && files_.contains(path))
-      timelines[*server::archive::TimelineOfSeries(upload.series)][upload.series] |=
-          upload.name.is_format1();
-  }
-  return std::ranges::any_of(timelines, [](const auto& timeline) {
-    return timeline.second.size() > 1 &&
-           std::ranges::any_of(timeline.second, [](const auto& each) { return each.second; });
-  });
-}
-
 absl::Time ArchiveLocation::LastUploadBy(const History& history) const {
   absl::Time last = absl::InfinitePast();
   for (const auto& [path, upload] : uploads_) {
@@ -167,8 +150,6 @@ ArchiveLocation::Runs ArchiveLocation::RunsOf(const History& history) const {
       for (const Upload* file : files) {
         const server::archive::FileName& name = file->name;
         if (start(file) > run.last || name.last < run.first) continue;
-        if (name.is_base() && !name.is_format1())
-          run.first_format2 = std::min(run.first_format2, name.last);
         run.end = std::ranges::max(run.end, file, {}, order);
         run.last = run.end->name.last;
         run.confirmed = std::max(run.confirmed, file->confirmed);

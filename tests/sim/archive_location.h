@@ -44,7 +44,6 @@ class ArchiveLocation {
     int64_t last = 0;
     const Upload* base = nullptr;
     const Upload* end = nullptr;
-    int64_t first_format2 = INT64_MAX;  // the revision of its first base of format 2
     absl::Time confirmed = absl::InfinitePast();
 
     bool Has(int64_t revision) const { return first <= revision && revision <= last; }
@@ -71,8 +70,6 @@ class ArchiveLocation {
   // The bases and segments that are there, also corrupt ones.
   std::vector<const Upload*> FilesOf(const std::string& series) const;
   bool IsShared(const std::string& series, const History& history) const;
-  // Whether a timeline has several series, and one of them has files of format 1.
-  bool HasRivalOfFormat1() const;
   absl::Time LastUploadBy(const History& history) const;
   bool is_damaged() const { return !damaged_.empty(); }
   // Whether a file with users is damaged at or before this revision.

@@ -22,12 +22,6 @@ std::unique_ptr<kv::Store> NewModelStore() {
       .value();
 }
 
-void NoteRise(History& history, const SimMember& machine) {
-  if (history.rise_index != SIZE_MAX) return;
-  const server::replica::EpochChain chain = machine.member().epochs();
-  if (!chain.empty()) history.rise_index = chain.epochs.front().start.index;
-}
-
 }  // namespace
 
 absl::StatusOr<ModelPairs> PairsOf(const kv::ReadView& view) {
@@ -69,20 +63,17 @@ History& ArchiveModel::Begin(History::Kind kind, const History* parent) {
 }
 
 absl::Status ArchiveModel::NoteStart(History& history, const SimMember& machine, absl::Time now) {
-  NoteRise(history, machine);
   return Inherit(history, machine.member().store().sequence().value(), now);
 }
 
-absl::Status ArchiveModel::NoteApplied(History& history, const SimMember& machine,
-                                       std::span<const raft::Entry> entries, absl::Time now) {
-  NoteRise(history, machine);
+absl::Status ArchiveModel::NoteApplied(History& history, std::span<const raft::Entry> entries,
+                                       absl::Time now) {
   for (const raft::Entry& entry : entries) {
     const size_t index = entry.id.index.value();
     PINTLE_RETURN_IF_ERROR(Inherit(history, index - 1, now));
     if (index == history.log.size()) PINTLE_RETURN_IF_ERROR(Append(history, entry, now));
     if (history.log[index]->entry != entry)
       return absl::InternalError(absl::StrCat("two members differ at index ", index));
-    if (machine.member().in_step()) history.log[index]->last_applied = now;
   }
   return absl::OkStatus();
 }
@@ -102,8 +93,7 @@ absl::Status ArchiveModel::Append(History& history, const raft::Entry& entry, ab
   LogPoint point{.entry = entry,
                  .pairs = previous.pairs,
                  .unrevised = previous.unrevised,
-                 .first_applied = now,
-                 .last_applied = now};
+                 .first_applied = now};
   PINTLE_RETURN_IF_ERROR(Execute(*history.store, point));
   auto known = std::ranges::find(previous.next, entry, &LogPoint::entry);
   if (known == previous.next.end())
@@ -149,7 +139,7 @@ absl::Status ArchiveModel::Execute(kv::Store& store, LogPoint& point) const {
 absl::Status CheckTimesAndAuthors(const History& history, int64_t after, int64_t last,
                                   const std::vector<server::replica::TimeMark>& marks,
                                   const std::vector<server::replica::Authorship>& authors) {
-  for (int64_t revision = last; revision > std::max(after, history.rise_revision()); --revision) {
+  for (int64_t revision = last; revision > after; --revision) {
     const auto fault = [revision](const auto&... what) {
       return absl::InternalError(absl::StrCat("revision ", revision, " ", what...));
     };

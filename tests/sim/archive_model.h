@@ -46,7 +46,6 @@ struct LogPoint {
   std::string author{};
   absl::Time sent = absl::InfinitePast();  // or earlier
   absl::Time first_applied{};              // no client hears of it before
-  absl::Time last_applied{};               // by a member that was in step
   std::optional<absl::Time> recorded{};    // the first time that a member or a file gave for it
   std::vector<LogPoint*> next{};
 
@@ -59,8 +58,6 @@ struct History {
   Kind kind = Kind::kFounded;
   const History* parent = nullptr;
   std::vector<LogPoint*> log{};  // by index
-  // Of the entry that began its first epoch. Later revisions have their times in the log.
-  size_t rise_index = SIZE_MAX;
   std::unique_ptr<kv::Store> store{};
 
   const LogPoint& end() const { return *log.back(); }
@@ -69,9 +66,6 @@ struct History {
   }
   // The entry that made this revision. Null: the history has no such revision.
   LogPoint* Find(int64_t revision) const;
-  int64_t rise_revision() const {
-    return rise_index < log.size() ? log[rise_index]->revision : INT64_MAX;
-  }
 };
 
 class ArchiveModel {
@@ -82,8 +76,7 @@ class ArchiveModel {
 
   void NoteRequest(const std::string& body, absl::Time now) { sent_.try_emplace(body, now); }
   absl::Status NoteStart(History& history, const SimMember& machine, absl::Time now);
-  absl::Status NoteApplied(History& history, const SimMember& machine,
-                           std::span<const raft::Entry> entries, absl::Time now);
+  absl::Status NoteApplied(History& history, std::span<const raft::Entry> entries, absl::Time now);
 
  private:
   absl::Status Inherit(History& history, size_t index, absl::Time now);

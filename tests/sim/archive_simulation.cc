@@ -30,7 +30,6 @@ Settings ArchiveSettings(uint64_t seed) {
   settings.manages_space = false;
   settings.archives = true;
   settings.clock_drift /= 1000;  // that of quartz, because times must be right to 10 ms
-  settings.rollback_window = absl::Milliseconds(SimRandom(seed).Between(500, 6000));
   return settings;
 }
 
@@ -178,11 +177,8 @@ class ArchiveSimulation final : public ArchivingClusters {
     RepairBuckets();
     slow_uploads_ = 0;
     if (kind == 3) return Empty(original);
-    // Files of format 1 do not say whose they are.
-    PINTLE_RETURN_IF_ERROR(Await("a file of format 2", [&] {
-      const ArchiveLocation::Runs runs = location_.RunsOf(original.history);
-      return !runs.empty() && runs.back().first_format2 != INT64_MAX;
-    }));
+    PINTLE_RETURN_IF_ERROR(
+        Await("a base", [&] { return !location_.RunsOf(original.history).empty(); }));
     return kind == 4 ? RollBack(original) : Clone(original);
   }
 
@@ -362,7 +358,6 @@ class ArchiveSimulation final : public ArchivingClusters {
     PINTLE_RETURN_IF_ERROR(RevokeLeases(cluster));
     Pass(absl::Seconds(1));
     const History& history = cluster.history;
-    if (history.rise_index == SIZE_MAX) return absl::OkStatus();
     const LogPoint& before = history.end();
     Pass(absl::Seconds(6));
     if (history.end().entry.id.term != before.entry.id.term) return absl::OkStatus();
@@ -384,8 +379,6 @@ class ArchiveSimulation final : public ArchivingClusters {
   absl::Status CheckRetention(absl::Time healed) {
     for (Cluster* cluster : Serving()) {
       const History& history = cluster->history;
-      // In format 1, only wall clocks tell the age.
-      if (history.rise_index == SIZE_MAX && !clocks_.episodes.empty()) continue;
       const int64_t outdated =
           (*std::prev(std::ranges::lower_bound(history.log, healed, {}, &LogPoint::first_applied)))
               ->revision;

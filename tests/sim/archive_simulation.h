@@ -1,5 +1,5 @@
 // A cluster that archives, under elections, compactions, crashes, bucket faults, wrong clocks, slow
-// first uploads and damaged files, while its feature level may rise. In the middle, it may be
+// first uploads and damaged files. In the middle, it may be
 // cloned, rolled back, emptied or recovered, and both histories then use the same location.
 //
 // tests/sim/README.md lists what is checked.

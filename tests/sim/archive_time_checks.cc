@@ -16,8 +16,8 @@ namespace pintle::sim {
 namespace {
 
 constexpr absl::Duration kPromisedPrecision = absl::Milliseconds(10);
-// In format 1, each member dates a revision when it applies it, and a capture takes a while.
-constexpr absl::Duration kFormat1Precision = absl::Milliseconds(200);
+// A capture takes a while from the quorum's response to the file's date.
+constexpr absl::Duration kCaptureTakes = absl::Milliseconds(200);
 
 // The lowest and the highest revision that a refusal offers. {0, -1}: it has none.
 std::pair<int64_t, int64_t> CandidatesIn(const absl::Status& refusal) {
@@ -43,13 +43,10 @@ int64_t LastWriteThrough(const History& history, size_t index) {
 
 ArchiveChecks::Bounds ArchiveChecks::BoundsAt(const History& history, absl::Time time) {
   Bounds bounds;
-  bool is_prefix = true;
   for (const LogPoint* point : history.log) {
-    const bool is_stamped = point->index() > history.rise_index;
-    if (point->sent > time + (is_stamped ? kPromisedPrecision : kFormat1Precision)) break;
+    if (point->sent > time + kPromisedPrecision) break;
     bounds.last = point->index();
-    is_prefix &= is_stamped || !point->is_write || point->last_applied + kFormat1Precision < time;
-    if (is_prefix && point->first_applied < time) bounds.first = point->index();
+    if (point->first_applied < time) bounds.first = point->index();
   }
   return bounds;
 }
@@ -82,7 +79,7 @@ const ArchiveChecks::Run* ArchiveChecks::RunAt(absl::Time time) const {
   for (const Run& run : runs_) {
     // Only the next write, or a file from after a quorum's answer, shows that a state has lasted.
     const bool is_confirmed =
-        !is_damaged_ && run.end->writer == &history_ && time + kFormat1Precision < run.confirmed;
+        !is_damaged_ && run.end->writer == &history_ && time + kCaptureTakes < run.confirmed;
     if (MustReach(run) && run.first < history_.log[bounds.first]->revision &&
         (history_.log[bounds.last]->revision < run.last || is_confirmed))
       return &run;
@@ -155,26 +152,14 @@ absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal, absl::Time
     return absl::OkStatus();
   }
   ++deps_.outcome.faults["archived-times-refused"];
-  // A member that was catching up has only upper bounds for the times of format 1.
-  const bool is_format1 =
-      history_.rise_index == SIZE_MAX || std::ranges::any_of(runs_, [&](const Run& run) {
-        return std::ranges::any_of(deps_.location.FilesOf(run.series), [&](const auto* file) {
-          return file->name.is_format1() && file->time + kFormat1Precision > time;
-        });
-      });
-  if (!is_format1 && !MayRefuse(time)) return violation("it is refused without a reason: ");
-  // An upper bound does not show that the time comes before a lost file.
-  if (is_format1 && absl::IsDataLoss(refusal) && (is_damaged_ || runs_.size() > 1))
-    return absl::OkStatus();
+  if (!MayRefuse(time)) return violation("it is refused without a reason: ");
   // A recovered cluster whose clock was behind claims the times before it.
   const auto is_recovery = [&](const Run& run) {
     return run.base->writer == &history_ && time < run.base->time &&
            std::min(run.base->name.time, run.end->name.time) < time;
   };
   if (IsRecovered() && std::ranges::any_of(runs_, is_recovery)) return absl::OkStatus();
-  auto [lowest, highest] = CandidatesIn(refusal);
-  if (is_format1 && absl::StrContains(refusal.message(), "did not know their time"))
-    highest = INT64_MAX;
+  const auto [lowest, highest] = CandidatesIn(refusal);
   for (const History* history : HistoriesAt(time)) {
     const Bounds bounds = BoundsAt(*history, time);
     if (lowest <= history->log[bounds.last]->revision &&

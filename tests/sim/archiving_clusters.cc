@@ -75,7 +75,7 @@ void ArchivingClusters::Booted(SimMember& machine) {
 
 void ArchivingClusters::EntriesApplied(SimMember& machine, std::span<const raft::Entry> entries) {
   outcome_.violation.Update(
-      model_.NoteApplied(cluster_of_.at(machine.place())->history, machine, entries, Now()));
+      model_.NoteApplied(cluster_of_.at(machine.place())->history, entries, Now()));
 }
 
 void ArchivingClusters::Answered(Place asker, Place peer, const pintlepb::PeerResponse& response) {
@@ -140,7 +140,7 @@ void ArchivingClusters::Step(SimMember& machine, const Capture& capture) {
 void ArchivingClusters::CheckJournal(const SimMember& machine,
                                      const server::replica::HeldStore& store) {
   const History& history = cluster_of_.at(machine.place())->history;
-  const int64_t after = std::max(store.compacted, history.rise_revision());
+  const int64_t after = std::max<int64_t>(store.compacted, 1);
   if (after >= store.revision) return;
   const auto journal = server::replica::ReadJournal(*store.content, after, store.revision, Now());
   const absl::Status found = journal.ok() ? CheckTimesAndAuthors(history, after, store.revision,
@@ -163,9 +163,6 @@ void ArchivingClusters::Upload(Place place, ArchiveClient::Files written, const 
       outcome_.violation.Update(
           location_.Add(path, bytes, {writer, Now(), is_idle ? confirmed : absl::InfinitePast()}));
       if (has_crashed) location_.NoteArrivalAfterCrash(path);
-      for (WrongClocks::Episode& episode : clocks_.episodes)
-        episode.dates_format1 |=
-            name && name->is_format1() && std::ranges::count(episode.places, place) > 0;
     }
   };
   if (slow_uploads_ == 0) return arrive(/*has_crashed=*/false);

@@ -11,6 +11,7 @@
 #include "server/replica/feature_level.h"
 #include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/membership/timeline.h"
+#include "server/replica/time_marks.h"
 
 namespace pintle::server::archive {
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace pintle::server::archive {
 
 std::vector<Span> SpansOf(const std::vector<FileName>& segments) {
@@ -42,8 +44,10 @@ std::vector<Interval> IntervalsOf(std::vector<FileName> bases, const std::vector
 
 std::vector<Gap> GapsBetween(const std::vector<Interval>& intervals) {
   std::vector<Gap> gaps;
-  for (size_t i = 1; i < intervals.size(); ++i)
+  for (size_t i = 1; i < intervals.size(); ++i) {
+    PINTLE_CHECK(intervals[i - 1].end.last < intervals[i].base.last, "intervals do not touch");
     gaps.push_back({PointOf(intervals[i - 1].end), PointOf(intervals[i].base)});
+  }
   return gaps;
 }
 

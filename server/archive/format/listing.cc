@@ -21,7 +21,7 @@ absl::StatusOr<ListedFiles> ListFiles(Bucket& bucket, const std::string& series,
   for (const Listing::File& entry : listing.files) {
     const std::string path = absl::StrCat(directory, "/", entry.name);
     std::optional<FileName> file = ParseFileName(entry.name);
-    if (file && !file->is_format1()) file->directory = counter;
+    if (file) file->directory = counter;
     if (path == GuardPath(series)) {
       listed.has_guard = true;
     } else if (file && PathOf(series, *file) == path) {

@@ -22,11 +22,15 @@ constexpr std::string_view kPiecesSuffix = ".pieces";
 constexpr std::string_view kLate = "late";
 constexpr int64_t kMaxNamedRevision = INT64_MAX - 1;
 
+std::string HourOf(absl::Time time) {
+  return absl::FormatTime("%Y%m%dT%H", time, absl::UTCTimeZone());
+}
+
 std::string NameOf(const FileName& file) {
   std::string name =
       absl::StrFormat("%014d-%014d-%s-%x", file.first, file.last,
                       absl::FormatTime(kTimeInNames, file.time, absl::UTCTimeZone()), file.writer);
-  if (file.is_format1()) return name;
+  if (!file.has_epoch()) return name;
   absl::StrAppendFormat(&name, "-%d.%x-%d-", file.epoch_number, file.epoch_id, file.index);
   if (file.is_late) return name.append(kLate);
   absl::StrAppend(&name, absl::ToInt64Milliseconds(file.elapsed));
@@ -64,8 +68,7 @@ bool EndsBefore(const FileName& a, const FileName& b) {
 }
 
 bool IsWithin(const FileName& file, const replica::EpochChain& chain) {
-  return !file.is_format1() &&
-         Compare(file.epoch_number, file.epoch_id, file.end(), chain).is_within();
+  return Compare(file.epoch_number, file.epoch_id, file.end(), chain).is_within();
 }
 
 std::string SeriesName(uint64_t timeline, uint32_t suffix) {
@@ -79,12 +82,8 @@ std::optional<uint64_t> TimelineOfSeries(const std::string& name) {
   return timeline;
 }
 
-std::string HourOf(absl::Time time) {
-  return absl::FormatTime("%Y%m%dT%H", time, absl::UTCTimeZone());
-}
-
 std::string DirectoryOf(const FileName& segment) {
-  return segment.is_format1() ? HourOf(segment.time) : absl::StrFormat("%08d", segment.directory);
+  return segment.has_epoch() ? absl::StrFormat("%08d", segment.directory) : HourOf(segment.time);
 }
 
 std::string LogDirectory(const std::string& series) { return series + "/log"; }
@@ -133,7 +132,7 @@ std::optional<FileName> ParseFileName(const std::string& name) {
                 .error = absl::Milliseconds(DecimalInName<int64_t>(parts[7])),
                 .is_late = parts[6] == kLate};
   if (!ParseTimeInName(parts[2], file.time) || file.last > kMaxNamedRevision ||
-      file.first > file.last + 1 || file.is_format1() != (file.epoch_id == 0) ||
+      file.first > file.last + 1 || file.has_epoch() != (file.epoch_id != 0) ||
       NameOf(file) != name)
     return std::nullopt;
   return file;

@@ -28,7 +28,8 @@ struct FileName {
   bool is_late = false;    // `time` is only an upper bound, and `elapsed` is zero
   uint32_t directory = 0;  // of a segment, from a listing; no part of the name
 
-  bool is_format1() const { return epoch_number == 0; }
+  // False in format 1, whose names say neither whose history a file has nor how old it is.
+  bool has_epoch() const { return epoch_number != 0; }
   replica::Position end() const { return {index, last}; }
   bool is_base() const { return first == 0; }
   bool has_records() const { return !is_base() && first <= last; }
@@ -44,7 +45,6 @@ bool IsWithin(const FileName& file, const replica::EpochChain& chain);
 std::string SeriesName(uint64_t timeline, uint32_t suffix);
 std::optional<uint64_t> TimelineOfSeries(const std::string& name);
 
-std::string HourOf(absl::Time time);
 // The segment's directory below LogDirectory: its hour in format 1, and its counter in format 2.
 std::string DirectoryOf(const FileName& segment);
 std::string LogDirectory(const std::string& series);
@@ -52,8 +52,8 @@ std::string BaseDirectory(const std::string& series);
 std::string PathOf(const std::string& series, const FileName& file);
 std::string PiecesDirectory(const std::string& series, const FileName& base);
 std::string PiecePath(const std::string& series, const FileName& base, uint64_t number);
-// A file that makes release 1.2.0 fail on a series, in place of restoring an old state. It seems to
-// be a base of format 1 that is later than all others. Listings leave it out.
+// Release 1.3.0 wrote this file to make release 1.2.0 fail on a series of format 2. It has the name
+// of a base but holds no state, so listings leave it out. Retention removes it with its series.
 std::string GuardPath(const std::string& series);
 
 // These accept only what the functions above make.

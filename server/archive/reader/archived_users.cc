@@ -14,6 +14,7 @@
 #include "kv/auth/auth_record.h"
 #include "kv/record/record.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/reader/format1.h"
 #include "server/archive/reader/time_search.h"
 
 namespace pintle::server::archive {
@@ -55,8 +56,7 @@ uint64_t AuthRevisionOf(const std::string& auth) {
 
 bool ArchivedUsers::Precedes(const FileName& name) const {
   if (name.last != moment_.revision) return name.last < moment_.revision;
-  // Format 1 does not say what was changed before a write, and what after it.
-  return name.time <= moment_.until || (name.is_format1() && moment_.until == absl::InfinitePast());
+  return IsCopyWithin(name, moment_.until);
 }
 
 void ArchivedUsers::TakeBase(const FileName& name, const Contents& contents) {
@@ -71,7 +71,7 @@ void ArchivedUsers::TakeBase(const FileName& name, const Contents& contents) {
 
 void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& contents) {
   if (!contents.ok()) {
-    const bool may_count = Precedes(name) || (!name.is_format1() && !has_passed_);
+    const bool may_count = Precedes(name) || (RecordsChanges(name) && !has_passed_);
     if (!may_count || IsForeignFile(contents.status()) || EndsBefore(name, missed_)) return;
     missed_ = name;
     fault_ = contents.status();
@@ -80,7 +80,7 @@ void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& c
   // A missing segment without records leaves no hole in the revisions. Only the next one names it.
   const std::string& path = contents->previous_path;
   const std::optional<FileName> previous = ParseFileName(path.substr(path.rfind('/') + 1));
-  if (previous && !previous->is_format1() && !previous->is_base() && !previous->has_records() &&
+  if (previous && RecordsChanges(*previous) && !previous->is_base() && !previous->has_records() &&
       AuthRevisionOf(contents->auth) != AuthRevisionOf(newest_.auth) &&
       !std::ranges::binary_search(moment_.series->segments, *previous, EndsBefore))
     Take(*previous, CorruptFile(path, "is missing"));
@@ -126,9 +126,9 @@ void ArchivedUsers::TakeLeases(const FileName& name, const Contents& contents) {
     if (!IsKeyOfLease(key)) return true;
     // A segment has a lease as it was at its end, and the ID may have been used again by then.
     std::string& known = leases_[std::string(key)];
-    if (known.empty() || name.is_format1()) known = value;
-    // After a base of format 1, nothing shows when a lease has ended.
-    if (const auto lease = kv::ParseLease(value); lease && name.is_base() && !name.is_format1())
+    if (known.empty() || !RecordsChanges(name)) known = value;
+    // Without recorded changes, nothing shows when a lease has ended.
+    if (const auto lease = kv::ParseLease(value); lease && name.is_base() && RecordsChanges(name))
       leases_of_base_.insert(lease->id);
     return true;
   });
@@ -205,13 +205,13 @@ bool ArchivedUsers::IsUnchangedSinceCopy() const {
 
 absl::StatusOr<bool> ArchivedUsers::MayLackRevocation(const ArchiveFiles& files,
                                                       Replayed& replayed) const {
-  // In format 1, a change from before the time may be in a file that has not been read.
-  const bool is_format1 = newest_.name.is_format1();
+  // If only copies are kept, a change from before the time may be in a file that has not been read.
+  const bool has_only_copies = !RecordsChanges(newest_.name);
   const bool is_time =
       moment_.until != absl::InfinitePast() && moment_.until != absl::InfiniteFuture();
   const bool has_incomplete_file = incomplete_ && EndsBefore(newest_.name, *incomplete_);
   const bool may_have_lost =
-      has_incomplete_file || (is_format1 && is_time && !has_passed_ && Precedes(newest_.name));
+      has_incomplete_file || (has_only_copies && is_time && !has_passed_ && Precedes(newest_.name));
   if (newest_.auth.empty() || !may_have_lost || IsUnchangedSinceCopy()) return false;
   PINTLE_ASSIGN_OR_RETURN(const auto next, ReadNextCopy(files));
   const std::string settings = replayed.auth[KeyOfAuthSwitch()];
@@ -226,9 +226,9 @@ absl::StatusOr<bool> ArchivedUsers::MayLackRevocation(const ArchiveFiles& files,
     replayed.auth = std::move(later);
     return false;
   }
-  // Format 1 dates no change, so every new user would be a doubt. It revokes nothing, though.
+  // A copy dates no change, so every new user would be a doubt. It revokes nothing, though.
   const auto later_settings = kv::auth::ParseSwitch(copy.auth);
-  return !name.is_format1() || !later_settings || later_settings->enabled != is_enabled ||
+  return RecordsChanges(name) || !later_settings || later_settings->enabled != is_enabled ||
          !std::ranges::includes(later, replayed.auth);
 }
 

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/reader/format1.h"
 #include "server/archive/reader/leaves.h"
 
 namespace pintle::server::archive {
@@ -19,14 +20,15 @@ Moment MomentIn(const Series& series, int64_t revision) {
   return {&series, *std::prev(next), revision};
 }
 
-// A base of the moment's own revision may have later users and leases. In format 1, a revision
-// means the last that it had.
+// A base of the moment's own revision may have later users and leases. An earlier one of that
+// revision is better only if the changes since are recorded, or if the moment is a time.
 Moment MomentUntil(const Interval& interval, Moment moment, absl::Time until) {
   const std::vector<FileName>& bases = moment.series->bases;
   auto base = std::ranges::lower_bound(bases, moment.base, EndsBefore);
   while (base->last == moment.revision && base->time > until && EndsBefore(interval.base, *base) &&
-         (until != absl::InfinitePast() || !std::prev(base)->is_format1()))
+         (until != absl::InfinitePast() || RecordsChanges(*std::prev(base))))
     --base;
+  PINTLE_CHECK(base->last <= moment.revision, "a replay goes forward from its base");
   moment.base = *base;
   moment.until = until;
   return moment;
@@ -277,8 +279,7 @@ absl::StatusOr<int64_t> Catalog::LatestRevisionAt(const When& when, int64_t earl
   const std::vector<Moment> generations = Generations();
   const auto next = std::ranges::find_if(
       generations, [&](const Moment& each) { return each.base.last > earliest; });
-  // The writes in a base have no times.
-  if (next == generations.begin()) return when.time ? next->base.last : earliest;
+  if (next == generations.begin()) return LatestRevisionInCopy(when, earliest, next->base.last);
   const Moment& previous = *std::prev(next);
   if (next != generations.end() && earliest >= previous.revision &&
       (previous.series != next->series ||

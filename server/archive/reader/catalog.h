@@ -95,6 +95,12 @@ class Catalog {
   ClusterSeries cluster_;
 };
 
+// LatestRevisionAt for a state that precedes a copy of the store, such as a base or a backup, whose
+// last revision is `last`. The writes in a copy have no times, so any of them may precede a time.
+inline int64_t LatestRevisionInCopy(const When& when, int64_t earliest, int64_t last) {
+  return when.time ? last : earliest;
+}
+
 // Advises `revision`, unless the fault of the file after it has advice of its own.
 absl::Status WithLastState(const absl::Status& fault, const Series& series, int64_t revision);
 

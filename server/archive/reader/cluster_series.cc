@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
+#include "server/archive/reader/format1.h"
 #include "server/archive/reader/leaves.h"
 
 namespace pintle::server::archive {
@@ -189,8 +190,8 @@ class ClusterFinder {
         continue;
       const replica::Relation relation = Compare(each.epochs(), successor.epochs());
       if (relation.common_epoch != 0) known.push_back(&each);
-      // A state of format 1 has no chain, so only its timeline's ID and its revision are left.
-      if (relation.kind == replica::Relation::Kind::kUnknown || each.bases.front().is_format1())
+      // A state without an epoch has no chain, so only its timeline's ID and its revision are left.
+      if (relation.kind == replica::Relation::Kind::kUnknown || !each.bases.front().has_epoch())
         possible.push_back(&each);
     }
     if (!known.empty()) return std::ranges::max(known, {}, rank);
@@ -214,8 +215,7 @@ class ClusterFinder {
         continue;
       Series shared = each;
       shared.RemoveIf([&](const FileName& file) {
-        return (file.is_base() ? file.last >= first : file.first > first) ||
-               !(file.is_format1() || IsWithin(file, chain));
+        return (file.is_base() ? file.last >= first : file.first > first) || !IsOnPath(file, chain);
       });
       if (!shared.bases.empty() && (parent.empty() || EndsBefore(parent.newest(), shared.newest())))
         parent = std::move(shared);

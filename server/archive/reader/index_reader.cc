@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/archive/reader/format1.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -124,9 +125,8 @@ bool IndexReader::Accept(const FileName& name, const Contents& contents,
 absl::Status IndexReader::ListOnce() {
   if (has_listed_) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(listed_, ListIndexes(files_.bucket(), series_.directory()));
-  std::erase_if(listed_, [&](const IndexName& each) {
-    return !each.range.is_format1() && !IsWithin(each.range, series_.epochs());
-  });
+  std::erase_if(listed_,
+                [&](const IndexName& each) { return !IsOnPath(each.range, series_.epochs()); });
   has_listed_ = true;
   return absl::OkStatus();
 }

@@ -5,11 +5,11 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/archived_users.h"
 #include "server/archive/reader/leaves.h"
-#include "server/archive/reader/previous_release/timeline_lead.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -24,12 +24,12 @@ bool HasEpochAfter(const replica::Relation& relation, const replica::EpochChain&
 }
 
 // The writes up to `revision` that the survivor lacks. nullopt: the series is another cluster's,
-// has gone on from a backup, or is one that the survivor's cluster has left behind.
+// has gone on from a backup, or is one that the survivor's cluster has left behind; or one of the
+// two has no epochs.
 std::optional<replica::WriteCount> WritesAhead(const Origin& series, int64_t revision,
                                                const Survivor& survivor) {
   const replica::EpochChain& own = survivor.epochs;
-  if (series.epochs.empty() || own.empty())
-    return WritesAheadByTimelines(series, revision, survivor);
+  if (series.epochs.empty() || own.empty()) return std::nullopt;
   const replica::Relation relation = Compare(series.epochs, own);
   // The survivor may have been down for more elections than a chain holds.
   if (series.epochs.epochs.front().number > own.epochs.back().number &&
@@ -56,6 +56,13 @@ absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const 
   PINTLE_RETURN_IF_ERROR(listed.List(files.bucket()));
   PINTLE_ASSIGN_OR_RETURN(std::vector<Series> leaves, SplitIntoLeaves(files, std::move(listed)));
   for (const Series& leaf : leaves) PINTLE_RETURN_IF_ERROR(leaf.origin.status());
+  // Only epochs can compare two histories. Without them, the survivor may lack any of these writes.
+  const auto has_epochs = [](const Series& leaf) { return !leaf.epochs().empty(); };
+  if (survivor.epochs.empty() || std::ranges::none_of(leaves, has_epochs)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(survivor.epochs.empty() ? "the member's data" : "the series " + name,
+                     " is from before feature level 6, and cannot be compared"));
+  }
   std::erase_if(leaves, [&](const Series& leaf) {
     return leaf.bases.empty() || !WritesAhead(*leaf.origin, leaf.newest().last, survivor);
   });

@@ -33,7 +33,8 @@ struct Lead {
 };
 
 // The largest among the series that share the most with the survivor, and later recoveries of it.
-// NOT_FOUND: there is no such series.
+// NOT_FOUND: there is no such series. FAILED_PRECONDITION: the survivor, or the series of its
+// timeline, has no epochs, so the survivor may lack writes.
 absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivor);
 
 }  // namespace pintle::server::archive

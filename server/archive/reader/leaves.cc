@@ -11,21 +11,15 @@
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/format/trunk.h"
+#include "server/archive/reader/format1.h"
 
 namespace pintle::server::archive {
 namespace {
 
 using replica::EpochChain;
 
-// By the number and ID of their epoch; those of format 1 come first.
+// By the number and ID of their epoch; those without one come first.
 using FilesByEpoch = std::map<std::pair<uint64_t, uint64_t>, std::vector<FileName>>;
-
-// Files of format 1 name no epoch. They end where the first epoch begins.
-bool IsOnPath(const FileName& file, const EpochChain& chain) {
-  if (!file.is_format1()) return IsWithin(file, chain);
-  const replica::Epoch* const first = chain.Find(1);
-  return first == nullptr || file.last <= first->start.revision;
-}
 
 class LeafFinder {
  public:
@@ -73,7 +67,7 @@ class LeafFinder {
         return !EndsBefore(file, names.back()) && !EndsBefore(names.back(), file);
       });
     }
-    if (names.empty() || (names.front().is_format1() && IsPlaced(names.back())))
+    if (names.empty() || (!names.front().has_epoch() && IsPlaced(names.back())))
       return FailureOfLocation(origin.status());
     if (IsUnusableFile(origin.status())) origin = ReadOrigin(files_, all_.name, names);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(origin.status()));
@@ -114,7 +108,7 @@ class LeafFinder {
   bool MayContinue(const FileName& file, const EpochChain& chain) const {
     return std::ranges::any_of(unreadable_, [&](const std::vector<FileName>* names) {
       const FileName& first = names->front();
-      return first.epoch_id == file.epoch_id && !first.is_format1() &&
+      return first.epoch_id == file.epoch_id && first.has_epoch() &&
              (chain.empty() || (first.epoch_number > chain.epochs.back().number &&
                                 first.index > chain.end.index && first.last >= chain.end.revision));
     });
@@ -201,11 +195,7 @@ absl::StatusOr<Origin> ReadOrigin(const ArchiveFiles& files, const std::string& 
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
     failure.Update(contents.status());
     if (!contents.ok()) continue;
-    const std::vector<replica::Epoch>& epochs = contents->origin.epochs.epochs;
-    if (epochs.empty()
-            ? name->is_format1()
-            : epochs.back().number == name->epoch_number && epochs.back().id == name->epoch_id)
-      return std::move(contents->origin);
+    if (HasEpochOfName(*name, contents->origin.epochs)) return std::move(contents->origin);
     failure.Update(CorruptFile(path, "has another epoch than its name says"));
   }
   return failure.ok() ? NoArchive() : failure;

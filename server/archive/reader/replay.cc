@@ -11,6 +11,7 @@
 #include "server/archive/format/envelope.h"
 #include "server/archive/reader/archived_users.h"
 #include "server/archive/reader/base_choice.h"
+#include "server/archive/reader/format1.h"
 #include "server/archive/reader/read_ahead.h"
 
 namespace pintle::server::archive {
@@ -20,15 +21,8 @@ namespace {
 // first revision.
 std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& moment) {
   std::vector<FileName> found;
-  // Only a clock says that a segment of format 1 has older users than a base of its revision.
-  const bool wants_all = moment.revision > base.last || moment.until == absl::InfiniteFuture() ||
-                         moment.until == absl::InfinitePast();
   const auto is_wanted = [&](const FileName& segment) {
-    if (segment.is_format1()) {
-      return std::min(segment.first, segment.last) <= moment.revision &&
-             (EndsBefore(base, segment) ||
-              (segment.last == base.last && base.is_format1() && wants_all));
-    }
+    if (!RecordsChanges(segment)) return NeedsCopyIn(segment, base, moment.revision, moment.until);
     // Changes between the revision and the next may be in the segment of the next.
     const bool may_have_changes = segment.first == moment.revision + 1 &&
                                   moment.until != absl::InfinitePast() &&
@@ -44,8 +38,8 @@ std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& mome
 // have changes. The last one stays too, since it stands in for a first one that is corrupt.
 std::vector<FileName> WithoutRepetitions(const FileName& base, const std::vector<FileName>& all) {
   const auto repeats = [](const FileName& a, const FileName& b) {
-    return !b.is_format1() && !b.has_records() && a.epoch_id == b.epoch_id && a.end() == b.end() &&
-           a.writer == b.writer;
+    return RecordsChanges(b) && !b.has_records() && a.epoch_id == b.epoch_id &&
+           a.end() == b.end() && a.writer == b.writer;
   };
   std::vector<FileName> kept;
   for (size_t i = 0; i < all.size(); ++i) {
@@ -191,8 +185,7 @@ class Replayer {
   absl::Status TakeSegment(const FileName& name, const Contents& contents) {
     if (name.first == revision_ + 1) {
       PINTLE_RETURN_IF_ERROR(CheckWitness(contents.previous_witness));
-      if (contents.previous_witness == 0 && name.has_records() && name.is_format1())
-        WarnIfBaseIsBypassed();
+      if (IsUnverifiedContinuation(name, contents)) WarnIfBaseIsBypassed();
     }
     file_time_ = name.time;
     PINTLE_RETURN_IF_ERROR(TakeEntries(contents, /*of_base=*/false));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
 #include "server/archive/reader/read_ahead.h"
@@ -38,6 +39,7 @@ void SeriesWalk::ChooseSegments() {
     }
     if (slice.segment == nullptr)
       slice.range.last = next == segments_.end() ? rest_.last : next->first - 1;
+    PINTLE_CHECK(slice.range.last > reached, "each slice gets further");
     slices_.push_back(slice);
   }
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/format1.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -103,7 +104,7 @@ void WidenToMatchingJumps(std::vector<DatedReading>& readings) {
     if (each.is_late || each.error > absl::ZeroDuration()) continue;
     if (previous != nullptr && !each.SharesEpochWith(*previous)) {
       const absl::Duration jump = each.corrected - previous->corrected;
-      // In format 1, a smaller one may be the pause between two files.
+      // Without an elapsed time, a smaller one may be the pause between two files.
       if (absl::AbsDuration(jump) > (each.has_offset() ? kHarmlessStep : kLongestPause))
         jumps[i] = jump;
     } else if (previous != nullptr && each.corrected == each.time &&
@@ -187,8 +188,7 @@ void AddCandidates(const std::vector<DatedReading>& readings, absl::Time time,
 
 // An idle original goes on writing files of the state at which a clone has forked from it.
 Reading ReadingOfName(const FileName& file, const replica::EpochChain& chain) {
-  const replica::Epoch* const next =
-      file.is_format1() ? nullptr : chain.Find(file.epoch_number + 1);
+  const replica::Epoch* const next = chain.Find(file.epoch_number + 1);
   const bool is_after_fork = next != nullptr && next->reason == replica::Epoch::Reason::kElection &&
                              next->parent_end == file.end() && next->began < file.time;
   return {file.last,         file.time,    file.is_late || is_after_fork,
@@ -199,12 +199,9 @@ Reading ReadingOfName(const FileName& file, const replica::EpochChain& chain) {
 void AddOpenedFile(const FileName& file, const absl::StatusOr<Contents>& contents,
                    const replica::EpochChain& chain, std::vector<Reading>& readings) {
   if (IsForeignFile(contents.status())) return;
-  // A name of format 1 may only repeat its latest mark, which may be late, or not the last.
-  const bool may_repeat = file.is_format1() && file.has_records();
-  if (!may_repeat || !contents.ok() ||
-      std::ranges::count(contents->marks, file.time, &Reading::time) == 0) {
+  if (const NamedTime named = WeighNamedTime(file, contents); named != NamedTime::kNothing) {
     readings.push_back(ReadingOfName(file, chain));
-    readings.back().is_late |= may_repeat && !contents.ok();
+    readings.back().is_late |= named == NamedTime::kUpperBound;
   }
   if (!contents.ok()) return;
   int64_t previous = file.first - 1;
@@ -217,15 +214,12 @@ void AddOpenedFile(const FileName& file, const absl::StatusOr<Contents>& content
   }
 }
 
-// Whether the file has a candidate or the write after it. The name of an idle one says all, unless
-// it is of format 1, where only the contents show that it is another series'.
+// Whether the file's contents may narrow the bounds. The name of an idle one usually says all.
 bool MayDecide(const FileName& file, const Placement& placement) {
-  // Such a name may have a late mark, which bounds no later revision from above.
-  if (file.is_format1() && file.has_records() && file.time == placement.high_time) return true;
   const auto candidate = placement.candidates.lower_bound(file.first - 1);
-  if (candidate == placement.candidates.end() || candidate->first > file.last) return false;
-  return file.has_records() || (file.is_format1() && (file.time == placement.low_time ||
-                                                      file.time == placement.high_time));
+  const bool is_near = candidate != placement.candidates.end() && candidate->first <= file.last;
+  return (is_near && file.has_records()) ||
+         MayHaveFalseBound(file, placement.low_time, placement.high_time, is_near);
 }
 
 }  // namespace
@@ -280,12 +274,7 @@ absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& se
   const std::vector<FileName>& segments = series.segments;
   std::vector<Reading> settled;  // of the bases and the opened segments
   for (const FileName& base : series.bases) {
-    // In format 1, a base of a past revision takes its time from that revision's segment.
-    const auto is_source = [&](const FileName& segment) {
-      return segment.last == base.last && segment.time == base.time - absl::Milliseconds(1);
-    };
-    if (!base.is_format1() || std::ranges::none_of(segments, is_source))
-      settled.push_back(ReadingOfName(base, chain));
+    if (!HasCopiedTime(base, segments)) settled.push_back(ReadingOfName(base, chain));
   }
   std::map<const FileName*, absl::Status> opened;
   while (true) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/archive/writer/slices.h"
@@ -28,6 +29,13 @@ ArchiverOptions FittedToRetention(ArchiverOptions options) {
 
 absl::Duration LongPauseOf(const ArchiverOptions& options) {
   return std::min(10 * options.look_interval, options.base_interval);
+}
+
+void CheckCapture(const Capture& capture) {
+  const replica::EpochChain& chain = capture.origin.epochs;
+  PINTLE_CHECK(!chain.empty(), "the archiver waits for the first epoch");
+  PINTLE_CHECK(chain.end.revision == capture.store.revision, "a store ends with its chain");
+  PINTLE_CHECK(!capture.is_current || capture.clock, "a current capture has a stamp");
 }
 
 }  // namespace
@@ -66,6 +74,7 @@ bool Archiver::IsDue(bool is_leader) const {
 }
 
 void Archiver::Step(const Capture& capture) {
+  CheckCapture(capture);
   // Whatever becomes of the writes: the location may be full.
   if (retention_.has_work()) ContinueRetention();
   const absl::Status result = clock_.Now() < paused_until_ ? absl::OkStatus() : TakeStep(capture);
@@ -78,11 +87,11 @@ void Archiver::Step(const Capture& capture) {
 }
 
 bool Archiver::Flush(const Capture& capture) {
+  CheckCapture(capture);
   if (!has_chosen_ && Look(capture).ok()) ChooseSeries(capture).IgnoreError();
   has_backlog_ = false;
   const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
-  const bool has_written =
-      end && MayContinue(*end) && GuardSeries(capture).ok() && WriteSegment(capture, *end).ok();
+  const bool has_written = end && WriteSegment(capture, *end).ok();
   if (!has_written && (!end || end->last < capture.store.revision))
     base::LogWarning("stopping, though revision {} may not be archived", capture.store.revision);
   return has_backlog_;
@@ -93,8 +102,7 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
   if (!has_chosen_) PINTLE_RETURN_IF_ERROR(ChooseSeries(capture));
   const bool writes = capture.status.is_leader || stands_in_;
   const bool may_begin = has_chosen_ && writes && capture.is_current;
-  if (may_begin && finder_.own() == nullptr && MayBeginSeries(capture))
-    PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
+  if (may_begin && finder_.own() == nullptr) PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
   if (may_begin && finder_.own() != nullptr) {
     DefendSeries(capture);
     DateCurrentBase(capture.time);
@@ -102,15 +110,13 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
   }
   const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
   if (end) feed_->Release(end->last);
-  const bool continues = end && MayContinue(*end);
   const bool is_due = clock_.Now() >= next_segment_ || has_backlog_ || feed_->held_count() > 0;
   has_backlog_ = false;
-  if (!has_chosen_ || (!continues && !base_)) {  // it waits for a quorum, or for another member
+  if (!has_chosen_ || (!end && !base_)) {  // it waits for a quorum, or for another member
     paused_until_ = clock_.Now() + options_.segment_interval / 5;
     return absl::OkStatus();
   }
-  if (writes) PINTLE_RETURN_IF_ERROR(GuardSeries(capture));
-  if (continues) {
+  if (end) {
     // Until an idle original notices a clone, the series' name means the clone.
     if (options_.lists_for_free && capture.status.is_leader && is_due &&
         end->last == capture.store.revision && finder_.own()->HasUnlistedSegments())
@@ -121,7 +127,7 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
   if (wants_stamp_) next_segment_ = clock_.Now() + options_.segment_interval / 20;
-  if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase(capture));
+  if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase());
   if (!writes) indexer_.Reset();
   indexer_.Step();
   failures_in_a_row_ = 0;
@@ -162,18 +168,17 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   }
   // A clone that leaves the original's series has lost nothing.
   const bool has_left =
-      std::ranges::count(finder_.others(), before, &SeriesFinder::Other::series) > 0 &&
-      !capture.origin.epochs.empty();
+      std::ranges::count(finder_.others(), before, &SeriesFinder::Other::series) > 0;
   if (index == nullptr && draft_.oldest && !has_left) lost_since_ = draft_.oldest;
   const FileName* const kept =
-      index == nullptr ? nullptr : OldestKeptBase(*index, options_.retention, capture.time);
+      index == nullptr ? nullptr : OldestKeptBase(*index, options_.retention);
   kept_revision_ = kept == nullptr ? 0 : kept->last;
   const bool writes = capture.status.is_leader || stands_in_;
   if (!writes) failures_in_a_row_ = 0;
   if (!writes || index == nullptr) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture, /*max_files=*/IsStarting() ? 2 : 8));
   if (finder_.TakeCorruption()) wanted_base_ = capture.store.revision;
-  CheckCurrentBase(capture.time);
+  CheckCurrentBase();
   PlanRetention(capture);
   return absl::OkStatus();
 }
@@ -183,9 +188,10 @@ void Archiver::PlanRetention(const Capture& capture) {
   const absl::Duration stalled = MeasureStall();
   if (clock_.Now() < next_retention_) return;
   const replica::EpochChain& chain = capture.origin.epochs;
-  if (const FileName* kept = OldestKeptBase(index, options_.retention, capture.time, stalled))
+  if (const FileName* kept = OldestKeptBase(index, options_.retention, stalled))
     retention_.PlanBefore(*kept, index, chain, finder_.DependentClones(chain), finder_.others());
-  // The base that verifies a series may get the name of an earlier attempt.
+  // A base of an unverified head's revision gets the same name in each attempt, so the pieces of an
+  // earlier one must not be removed while the next one writes them.
   if (!finder_.unverified_head())
     retention_.PlanUnfinishedBases(capture.status.member_id, base_ ? &base_->name() : nullptr,
                                    index);
@@ -222,10 +228,10 @@ bool Archiver::MustStandIn(const Capture& capture) const {
   });
 }
 
-void Archiver::CheckCurrentBase(absl::Time now) {
+void Archiver::CheckCurrentBase() {
   SeriesIndex& index = *finder_.own();
   if (index.bases().empty()) return;
-  const FileName current = CurrentBase(now);
+  const FileName current = index.bases().back();
   const absl::Status checked =
       base_check_.Step(index.series(), current, clock_.Now(), /*reads_on=*/!IsStarting());
   // If the location returns no base that this member writes, one more does not help.
@@ -241,7 +247,7 @@ void Archiver::CheckCurrentBase(absl::Time now) {
 void Archiver::DateCurrentBase(absl::Time now) {
   const SeriesIndex& index = *finder_.own();
   if (index.bases().empty()) return;
-  const FileName& current = CurrentBase(now);
+  const FileName& current = index.bases().back();
   std::string path = PathOf(index.series(), current);
   if (path == dated_base_) return;
   dated_base_ = std::move(path);
@@ -255,6 +261,7 @@ absl::Status Archiver::BeginSeries(const Capture& capture) {
       const std::optional<FileName> first,
       segments_.WriteAfter(series, /*directory=*/1, {.last = capture.store.revision}, capture,
                            /*is_wanted=*/true));
+  PINTLE_CHECK(first.has_value(), "a current capture always gives the wanted segment");
   finder_.Adopt(series, *first);
   next_idle_segment_ = clock_.Now() + options_.look_interval;
   base::LogInfo("began the series {} in the archive {}", series, options_.location);
@@ -281,10 +288,19 @@ std::vector<Interval> Archiver::Intervals(bool has_planned_base) const {
   return intervals;
 }
 
+// A file without an epoch may come from a future that a rolled-back disk has lost. Appending to it
+// would mix two histories, so a witness must have verified it, or a complete base have replaced it.
+bool Archiver::CanContinue(const Capture& capture, const FileName& end) const {
+  if (!segments_.CanContinue(capture, end.last)) return false;
+  if (!end.has_epoch()) return finder_.HasVerified(end);
+  const std::optional<FileName> head = base_ ? finder_.unverified_head() : std::nullopt;
+  return !head || end.last > head->last;
+}
+
 // The earliest end that this member can continue, so that it closes a gap if it can.
 std::optional<FileName> Archiver::EndToContinue(const Capture& capture) const {
   for (const Interval& interval : Intervals(/*has_planned_base=*/true)) {
-    if (segments_.CanContinue(capture, interval.end.last)) return interval.end;
+    if (CanContinue(capture, interval.end)) return interval.end;
   }
   return std::nullopt;
 }
@@ -292,8 +308,10 @@ std::optional<FileName> Archiver::EndToContinue(const Capture& capture) const {
 bool Archiver::NeedsBase(const Capture& capture) const {
   // One that segments no longer continue is finished too, or a slow bucket would never get any.
   if (base_) return false;
-  if (!EndToContinue(capture) || NeedsBaseAfterFormat1(capture)) return true;
+  if (!EndToContinue(capture)) return true;
   const SeriesIndex& index = *finder_.own();
+  // Only the states after a base with an epoch have their exact leases, users and roles.
+  if (!index.bases().back().has_epoch()) return true;
   const absl::Duration age = clock_.Now() - base_written_;
   const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
                                               std::max<int64_t>(capture.status.db_size_bytes, 0));
@@ -302,22 +320,20 @@ bool Archiver::NeedsBase(const Capture& capture) const {
 }
 
 absl::Status Archiver::BeginBase(Capture capture) {
+  PINTLE_CHECK(!base_ && capture.is_current, "one base at a time, of a state that is confirmed");
+  // A base of an unverified head's own revision leaves no gap, and needs no trust in that file.
+  if (const std::optional<FileName> head = finder_.unverified_head()) Rewind(capture, head->last);
   FileName name{.last = capture.store.revision, .writer = capture.status.member_id};
-  if (!NameBaseInFormat1(capture, name)) {
-    Contents dated{.origin = capture.origin};
-    PINTLE_RETURN_IF_ERROR(AddJournal(capture.store, capture.time, capture.clock, 0, name, dated));
-  }
+  Contents dated{.origin = capture.origin};
+  PINTLE_RETURN_IF_ERROR(AddJournal(capture.store, capture.time, capture.clock, 0, name, dated));
   base_.emplace(files_, finder_.own()->series(), name, std::move(capture), options_.file_bytes,
                 std::exchange(damaged_piece_, {}));
   return absl::OkStatus();
 }
 
-absl::Status Archiver::ContinueBase(const Capture& capture) {
+absl::Status Archiver::ContinueBase() {
   const absl::StatusOr<bool> is_complete = base_->Step();
-  if (absl::IsDataLoss(is_complete.status())) {
-    damaged_piece_ = base_->cursor();
-    DropHeldStoreOfBase(capture, is_complete.status());
-  }
+  if (absl::IsDataLoss(is_complete.status())) damaged_piece_ = base_->cursor();
   // The member has ended the frozen store, or that is corrupt.
   if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))
     base_.reset();
@@ -325,7 +341,6 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
   feed_->NoteProgress();
   if (!*is_complete) return absl::OkStatus();
   finder_.own()->Add(base_->name());
-  finder_.MarkVerified();
   written_base_ = PathOf(finder_.own()->series(), base_->name());
   base::LogInfo("archived a base of revision {}", base_->name().last);
   if (base_->name().last >= wanted_base_.value_or(0)) wanted_base_.reset();
@@ -336,15 +351,13 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
 absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end) {
   SeriesIndex& index = *finder_.own();
   const bool is_wanted = clock_.Now() >= next_idle_segment_;
-  const FileName* const after = end.is_format1() ? EndInFormat1(capture, end, is_wanted) : &end;
-  if (after == nullptr) return absl::OkStatus();
   next_segment_ = clock_.Now() + options_.segment_interval;
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<FileName> written,
-      segments_.WriteAfter(index.series(), index.OpenDirectory(), *after, capture, is_wanted));
+      segments_.WriteAfter(index.series(), index.OpenDirectory(), end, capture, is_wanted));
   if (!written) return absl::OkStatus();
-  last_segment_ = *written;
   next_idle_segment_ = next_segment_ - options_.segment_interval + options_.look_interval;
+  PINTLE_CHECK(written->first == end.last + 1, "a segment leaves no hole");
   index.Add(*written);
   feed_->Release(written->last);
   has_backlog_ = written->last < capture.store.revision;
@@ -366,8 +379,9 @@ void Archiver::DraftRestorable(const Capture& capture) {
   std::vector<Gap> gaps = GapsBetween(intervals);
   // The next steps close these.
   std::erase_if(gaps, [&](const Gap& gap) {
-    return draft_.error.empty() && segments_.CanContinue(capture, gap.from.revision) &&
-           MayContinue({.last = gap.from.revision});
+    return draft_.error.empty() && std::ranges::any_of(intervals, [&](const Interval& each) {
+             return each.end.last == gap.from.revision && CanContinue(capture, each.end);
+           });
   });
   draft_.oldest = draft_.newest = std::nullopt;
   if (!intervals.empty()) {

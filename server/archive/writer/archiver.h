@@ -3,7 +3,8 @@
 // The leader writes a segment every few seconds. The others list the archive once a minute, and
 // write only what the leader has left undone. Files may overlap, so there is no lock.
 //
-// It writes format 2 once the store has epochs; see previous_release for the time before.
+// It needs a store with epochs. If its series has only files of format 1, it continues them where a
+// witness shows that they have its history, and begins a base in any case.
 //
 // For its first ten minutes, it makes only the requests that it needs to continue the archive.
 // Intervals use the monotonic clock; the wall clock only dates the files.
@@ -23,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "base/timers.h"
 #include "server/archive/report.h"
 #include "server/archive/writer/base_check.h"
 #include "server/archive/writer/base_writer.h"
@@ -36,9 +38,9 @@ namespace pintle::server::archive {
 struct ArchiverOptions {
   std::string location;                            // for reports
   absl::Duration retention = absl::Hours(7 * 24);  // 0: forever
-  absl::Duration segment_interval = absl::Seconds(5);
+  absl::Duration segment_interval = base::Timer("archive.segment", absl::Seconds(5));
   // Also between the empty segments that show an idle cluster's archive to be current.
-  absl::Duration look_interval = absl::Minutes(1);
+  absl::Duration look_interval = base::Timer("archive.look", absl::Minutes(1));
   absl::Duration base_interval = absl::Hours(24);  // at most the retention
   // A base comes earlier once the segments since the last exceed the store's size and this.
   uint64_t min_bytes_between_bases = uint64_t{64} << 20;
@@ -79,29 +81,20 @@ class Archiver {
   absl::Duration MeasureStall();
   bool IsBaseOutdated() const;
   bool MustStandIn(const Capture& capture) const;
-  void CheckCurrentBase(absl::Time now);
+  void CheckCurrentBase();
   void DateCurrentBase(absl::Time now);
   absl::Status BeginSeries(const Capture& capture);
   void DefendSeries(const Capture& capture);
   std::vector<Interval> Intervals(bool has_planned_base) const;
+  bool CanContinue(const Capture& capture, const FileName& end) const;
   std::optional<FileName> EndToContinue(const Capture& capture) const;
   bool NeedsBase(const Capture& capture) const;
   absl::Status BeginBase(Capture capture);
-  absl::Status ContinueBase(const Capture& capture);
+  absl::Status ContinueBase();
   absl::Status WriteSegment(const Capture& capture, const FileName& end);
   void ContinueRetention();
   void DraftRestorable(const Capture& capture);
   void Publish(const Capture& capture, const absl::Status& result);
-
-  // In previous_release.
-  const FileName& CurrentBase(absl::Time now) const;
-  bool MayBeginSeries(const Capture& capture);
-  bool MayContinue(const FileName& end) const;
-  absl::Status GuardSeries(const Capture& capture);
-  bool NeedsBaseAfterFormat1(const Capture& capture) const;
-  bool NameBaseInFormat1(Capture& capture, FileName& name) const;
-  void DropHeldStoreOfBase(const Capture& capture, const absl::Status& damage);
-  const FileName* EndInFormat1(const Capture& capture, const FileName& end, bool is_wanted) const;
 
   const ArchiverOptions options_;
   const std::shared_ptr<replica::ArchiveFeed> feed_;
@@ -122,8 +115,7 @@ class Archiver {
   absl::Time paused_until_ = absl::InfinitePast();
   absl::Time next_idle_segment_ = absl::InfinitePast();
   absl::Time base_written_ = absl::InfinitePast();  // of dated_base_
-  absl::Time series_wanted_ = absl::InfiniteFuture();
-  absl::Time lost_ = absl::InfinitePast();  // when last nothing could be restored
+  absl::Time lost_ = absl::InfinitePast();          // when last nothing could be restored
   absl::Time next_retention_ = absl::InfinitePast();
   absl::Time stall_began_ = started_;
 
@@ -139,7 +131,6 @@ class Archiver {
   std::string dated_base_;
   std::string written_base_;  // the last of this member
   std::string stalled_head_;
-  FileName last_segment_;            // that this member has written
   std::string damaged_piece_;        // where the last base failed
   std::optional<Point> lost_since_;  // the location has lost this cluster's files
   int failures_in_a_row_ = 0;

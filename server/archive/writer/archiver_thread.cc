@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutex.h"
+#include "base/timers.h"
 #include "server/storage/background_thread.h"
 
 namespace pintle::server::archive {
@@ -17,7 +19,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       : options_(std::move(options)),
         open_(std::move(open)),
         feed_(std::move(feed)),
-        opening_{.location = options_.location} {}
+        without_archiver_{.location = options_.location} {}
 
   void Attach(replica::Member& member) {
     const base::MutexLock lock(mutex_);
@@ -51,18 +53,17 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   void DropArchiver() {
     const Report last = report();
     const base::MutexLock lock(report_mutex_);
-    opening_ = last;
+    without_archiver_ = last;
     archiver_.reset();
   }
 
   Report report() const {
-    constexpr absl::Duration kFirstResponseWithin = absl::Seconds(15);
+    const absl::Duration patience = base::Timer("archive.first_response", absl::Seconds(15));
     const base::MutexLock lock(report_mutex_);
-    Report report = archiver_ == nullptr ? opening_ : archiver_->report();
-    if (archiver_ != nullptr) report.failures += opening_.failures;
+    Report report = archiver_ == nullptr ? without_archiver_ : archiver_->report();
+    if (archiver_ != nullptr) report.failures += without_archiver_.failures;
     // Later, a hang shows as the archive's age, and a long step may be a large upload.
-    if (report.series.empty() && report.error.empty() &&
-        clock_.Now() - busy_since_ > kFirstResponseWithin) {
+    if (report.series.empty() && report.error.empty() && clock_.Now() - busy_since_ > patience) {
       report.is_stuck = true;
       report.error = "still waiting for the location, the key or the credentials";
     }
@@ -77,7 +78,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
 
   // Null: the member stops first.
   Archiver* AwaitArchiver() {
-    constexpr std::chrono::seconds kPause(2);
+    const auto pause = absl::ToChronoMilliseconds(base::Timer("archive.reopen", absl::Seconds(2)));
     for (;;) {
       SetBusy(true);
       absl::StatusOr<Destination> destination = open_();
@@ -85,7 +86,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       if (destination.ok()) return MakeArchiver(*std::move(destination));
       ReportUnopened(destination.status());
       const base::MutexLock lock(mutex_);
-      const auto next = base::CondVar::Clock::now() + kPause;
+      const auto next = base::CondVar::Clock::now() + pause;
       while (!is_stopping_ && changed_.WaitUntil(mutex_, next)) continue;
       if (is_stopping_) return nullptr;
     }
@@ -97,7 +98,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       bucket_ = destination.bucket;
     }
     const base::MutexLock lock(report_mutex_);
-    if (opening_.failures > 0) base::LogInfo("opened the archive");
+    if (without_archiver_.failures > 0) base::LogInfo("opened the archive");
     archiver_ = std::make_unique<Archiver>(options_, std::move(destination.bucket),
                                            std::move(destination.keys), feed_, clock_);
     return archiver_.get();
@@ -107,9 +108,9 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
     constexpr uint64_t kFailuresPerWarning = 150;
     const std::string error(status.message().substr(0, 500));
     const base::MutexLock lock(report_mutex_);
-    if (opening_.failures++ % kFailuresPerWarning == 0 || error != opening_.error)
+    if (without_archiver_.failures++ % kFailuresPerWarning == 0 || error != without_archiver_.error)
       base::LogWarning("cannot update the archive: {}. {}", error, base::AdviceOf(status));
-    opening_.error = error;
+    without_archiver_.error = error;
   }
 
   void Archive(Archiver& archiver) {
@@ -136,11 +137,12 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
 
   // Polls, so that neither Raft nor apply has to wake this thread.
   bool AwaitWork(const Archiver& archiver, bool pauses) {
-    constexpr std::chrono::milliseconds kPoll(250);
+    const auto poll =
+        absl::ToChronoMilliseconds(base::Timer("archive.poll", absl::Milliseconds(250)));
     const base::MutexLock lock(mutex_);
     while (!is_stopping_ &&
            (std::exchange(pauses, false) || !archiver.IsDue(member_->status().is_leader)))
-      changed_.WaitUntil(mutex_, base::CondVar::Clock::now() + kPoll);
+      changed_.WaitUntil(mutex_, base::CondVar::Clock::now() + poll);
     return !is_stopping_;
   }
 
@@ -174,7 +176,8 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
 
   mutable base::Mutex report_mutex_;
   absl::Time busy_since_ ABSL_GUARDED_BY(report_mutex_) = absl::InfiniteFuture();
-  Report opening_ ABSL_GUARDED_BY(report_mutex_);
+  // What there is to report before the archiver exists, and after it has been dropped.
+  Report without_archiver_ ABSL_GUARDED_BY(report_mutex_);
   std::unique_ptr<Archiver> archiver_
       ABSL_GUARDED_BY(report_mutex_);  // set once, dropped at the end
 
@@ -191,6 +194,7 @@ ArchiverThread::ArchiverThread(ArchiverOptions options, Opener open,
     : loop_(std::make_shared<Loop>(std::move(options), std::move(open), std::move(feed))) {}
 
 void ArchiverThread::Start(replica::Member& member) {
+  PINTLE_CHECK(!thread_.joinable(), "the archiver starts once");
   loop_->Attach(member);
   thread_ = std::thread([loop = loop_] { loop->Run(); });
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/key_index.h"
 #include "server/archive/writer/slices.h"
@@ -16,7 +17,10 @@ BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, FileName name, C
       piece_bytes_(piece_bytes),
       name_(name),
       suspect_(std::move(suspect)),
-      index_{.origin = capture_.origin} {}
+      index_{.origin = capture_.origin} {
+  PINTLE_CHECK(name_.is_base() && name_.last == capture_.store.revision, "a base is of its store");
+  PINTLE_CHECK(IsWithin(name_, capture_.origin.epochs), "a base ends in its writer's history");
+}
 
 absl::StatusOr<bool> BaseWriter::Step() {
   if (std::string cursor = suspect_; !cursor.empty()) {
@@ -46,6 +50,7 @@ absl::Status BaseWriter::WriteNextPiece() {
 }
 
 absl::Status BaseWriter::WriteBaseFile() {
+  PINTLE_CHECK(pieces_ > 0 && cursor_.empty(), "a base's own file follows all its pieces");
   const replica::HeldStore& store = capture_.store;
   Contents base{.origin = capture_.origin, .pieces = pieces_};
   PINTLE_RETURN_IF_ERROR(AddAuth(*store.content, /*archived_auth=*/"", base));

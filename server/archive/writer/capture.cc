@@ -1,8 +1,12 @@
 #include "server/archive/writer/capture.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <utility>
+
+#include "kv/record/record.h"
+#include "server/replica/time/journal.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -18,11 +22,12 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
                   .status = member.status()};
   capture.origin.level = {member.feature_level(), member.downgrade_target()};
   capture.origin.epochs = member.epochs();
-  if (capture.origin.epochs.empty() && capture.origin.level.level >= replica::kEpochsLevel)
-    return std::nullopt;
+  // Data of an earlier release gets its first epoch from its first leader. Until then no client can
+  // write, and the feed holds whatever a replayed compaction removes, so waiting loses nothing.
+  if (capture.origin.epochs.empty()) return std::nullopt;
   std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
   for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
-  capture.has_all_data_dirs = data_dirs.erase(0) == 0;
+  data_dirs.erase(0);
   capture.origin.data_dirs.assign(data_dirs.begin(), data_dirs.end());
   return capture;
 }
@@ -37,7 +42,6 @@ struct CaptureStart {
     // A quorum can take seconds, and no revision may be dated before it was written.
     const absl::Time own = capture.store.revision == revision ? time : clock.WallTime();
     capture.time = absl::FromUnixMillis(absl::ToUnixMillis(own));
-    if (capture.origin.epochs.empty()) return;
     const replica::Epoch& epoch = capture.origin.epochs.epochs.back();
     if (stamp && stamp->epoch == epoch.id) {
       capture.clock = stamp;
@@ -62,6 +66,25 @@ void FreezeForCapture(replica::Member& member, const CaptureStart& start, bool i
 }
 
 }  // namespace
+
+void Rewind(Capture& capture, int64_t revision) {
+  replica::HeldStore& store = capture.store;
+  replica::EpochChain chain = capture.origin.epochs.UntilRevision(revision);
+  if (!store.Continues(revision) || chain.empty()) return;
+  // The store has only the newest users and roles, which must therefore not have changed since.
+  const absl::StatusOr<replica::JournalSlice> journal =
+      replica::ReadJournal(*store.content, revision, store.revision, capture.time);
+  const auto is_lease = [](const replica::StateChange& change) {
+    return change.key >= kv::kFirstStateKey && change.key < kv::EndOfLeaseKeys();
+  };
+  if (!journal.ok() || !journal->has_all_changes ||
+      !std::ranges::all_of(journal->changes, is_lease))
+    return;
+  store.revision = revision;
+  capture.origin.epochs = std::move(chain);
+  capture.clock.reset();
+  capture.is_current = false;
+}
 
 void TakeCapture(replica::Member& member, const replica::Clock& clock, bool asks_quorum,
                  Captured done) {

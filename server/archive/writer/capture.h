@@ -1,6 +1,7 @@
 // Capture: the member's store and role at one moment, for one step of the archiver.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -12,14 +13,17 @@ namespace pintle::server::archive {
 
 struct Capture {
   replica::HeldStore store;
-  Origin origin;
+  Origin origin;  // its chain is never empty
   replica::MemberStatus status;
-  absl::Time time;  // the cluster's, if there are epochs and the member knows it; else its own
+  absl::Time time;          // the cluster's, if the member knows it; else its own
   bool is_current = false;  // a quorum has confirmed that `store` was not behind at `time`
-  // The stamp of `time`. With epochs, a current capture has one.
+  // The stamp of `time`. A current capture has one.
   std::optional<replica::Stamp> clock{};
-  bool has_all_data_dirs = true;  // `origin` names that of every member
 };
+
+// Makes `capture` that of an earlier revision, for a base. It stays as it is if the store can no
+// longer give that state, or if the revision precedes its epochs.
+void Rewind(Capture& capture, int64_t revision);
 
 // nullopt: the store is under repair, or has yet to reach its timeline or first epoch. `done` runs
 // on a thread of the member; never, if that stops first. `clock` outlives `done`.

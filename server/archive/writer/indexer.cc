@@ -12,7 +12,7 @@
 namespace pintle::server::archive {
 namespace {
 
-constexpr size_t kHoursReadBack = 4;  // in format 1; an idle cluster's run takes over one
+constexpr size_t kDirectoriesReadBack = 2;
 constexpr size_t kMaxUnreadSegments = 1024;
 constexpr size_t kReadsPerIndexStep = 4;
 
@@ -89,12 +89,12 @@ absl::Status Indexer::FindUnindexed() {
   }
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log, ListLogDirectories(bucket, series_));
   while (!log.empty() && log.back() != DirectoryOf(newest_)) log.pop_back();
-  for (size_t left = newest_.is_format1() ? kHoursReadBack : 2; left > 0 && !log.empty();
-       --left, log.pop_back()) {
+  for (size_t left = kDirectoriesReadBack; left > 0 && !log.empty(); --left, log.pop_back()) {
     PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series_, log.back()));
     for (const FileName& name : listed.files) {
-      if (name.has_records() && name.last > indexed && name.last <= newest_.last &&
-          IsOwnFile(name, chain_))
+      // An index is named after its last part, so one of older segments would have format 1.
+      if (name.has_epoch() && name.has_records() && name.last > indexed &&
+          name.last <= newest_.last && IsOwnFile(name, chain_))
         unread_.push_back(name);
     }
   }

@@ -6,19 +6,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/key_index.h"
 
 namespace pintle::server::archive {
 
-const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now,
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention,
                                absl::Duration stalled) {
   if (retention <= absl::ZeroDuration() || !index.is_complete()) return nullptr;
   // The margin lets a restore of the oldest kept time finish.
   const absl::Duration age = retention + std::min(retention, absl::Hours(1));
   const std::vector<FileName>& bases = index.bases();
   for (int64_t i = std::ssize(bases) - 2; i >= 0; --i) {  // two bases always stay
-    if (bases[i].is_format1() && bases.back().is_format1() && now - bases[i].time < age) continue;
     if (index.ProvenAge(bases[i]) + stalled >= age) return &bases[i];
   }
   return nullptr;
@@ -28,6 +28,8 @@ void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
                            const replica::EpochChain& chain,
                            const std::vector<replica::EpochChain>& clones,
                            const std::vector<SeriesFinder::Other>& others) {
+  PINTLE_CHECK(kept.is_base(), "what is kept begins with a base");
+  PINTLE_CHECK(index.is_complete(), "retention knows every directory of its series");
   const std::string& series = index.series();
   std::vector<std::string> ended;
   for (const SeriesFinder::Other& other : others) {
@@ -85,6 +87,7 @@ void Retention::PlanUnfinishedBases(uint64_t writer, const FileName* under_way,
 }
 
 absl::Status Retention::Step() {
+  PINTLE_CHECK(has_work(), "a step has a task");
   const Task task = std::move(tasks_.front());
   tasks_.pop_front();
   absl::Status done = task();

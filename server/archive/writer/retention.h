@@ -19,7 +19,7 @@ namespace pintle::server::archive {
 
 // The newest base that is old enough for `retention`, which is 0 for ever; null: there is none.
 // The names of the later segments must show its age. `stalled` has passed since the last of them.
-const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now,
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention,
                                absl::Duration stalled = {});
 
 class Retention {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
 
@@ -35,7 +36,9 @@ std::optional<RunGroup> RunGroup::Plan(const std::vector<IndexName>& indexes, in
   }
   RunGroup group;
   for (const IndexName& index : indexes) {
-    if (index.kind != IndexKind::kRun || index.range.last <= after) continue;
+    // A group is named after its last run, so one of older runs would have format 1.
+    if (index.kind != IndexKind::kRun || index.range.last <= after || !index.range.has_epoch())
+      continue;
     if (index.range.first > after + 1) {
       if (group.runs_.size() > 1) return group;  // a gap ends it early
       group.runs_.clear();
@@ -48,6 +51,7 @@ std::optional<RunGroup> RunGroup::Plan(const std::vector<IndexName>& indexes, in
 }
 
 absl::Status RunGroup::Step(ArchiveFiles& files, const std::string& series, uint64_t writer) {
+  PINTLE_CHECK(!is_done(), "a step has a run to read");
   const IndexName name{IndexKind::kRun, runs_.front()};
   runs_.pop_front();
   last_revision_ = name.range.last;

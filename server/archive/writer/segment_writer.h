@@ -28,7 +28,11 @@ class SegmentWriter {
                                                      bool is_wanted);
 
  private:
-  absl::StatusOr<int64_t> Read(replica::HeldStore store, bool is_held, const FileName& end,
+  // The store that has the records after `archived`. nullopt: the feed has dropped it.
+  std::optional<replica::HeldStore> StoreAfter(const Capture& capture, int64_t archived) const;
+  absl::StatusOr<int64_t> ReadUntilFirstEpoch(const Capture& capture, int64_t archived,
+                                              Contents& contents) const;
+  absl::StatusOr<int64_t> Read(const replica::HeldStore& store, bool is_held, int64_t archived,
                                Contents& contents);
 
   ArchiveFiles& files_;

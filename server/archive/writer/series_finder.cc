@@ -10,7 +10,6 @@
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
 #include "server/archive/format/trunk.h"
-#include "server/archive/writer/previous_release/format1.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -68,8 +67,7 @@ absl::Status SeriesFinder::Look(const Capture& capture, LookOptions options) {
       continue;
     }
     const Depth depth = candidate->is_own ? Depth::kOlder : Depth::kNewest;
-    candidate->listed =
-        candidate->index.List(capture.time, options.is_starting ? Depth::kBrief : depth);
+    candidate->listed = candidate->index.List(options.is_starting ? Depth::kBrief : depth);
     if (candidate == own_) PINTLE_RETURN_IF_ERROR(candidate->listed);
   }
   return absl::OkStatus();
@@ -146,14 +144,29 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::Examine(Candidate& candidate
   if (IsKeyError(read) || (!read.ok() && !candidate.is_own && WaitsFor(candidate, capture)))
     return read;
   if (candidate.is_foreign || !candidate.head) return Verdict::kForeign;
-  const Verdict verdict = CompareFormat1(candidate, capture);
+  const Verdict verdict =
+      candidate.head->has_epoch() ? Verdict::kOwn : CompareDataDirs(candidate, capture);
   return verdict == Verdict::kOwn ? CompareHead(candidate, capture, feed) : verdict;
 }
 
-// A cluster in its first epoch has hardly had the time to lose a series.
+// A head without an epoch is this cluster's only if it names one of its data directories, and is
+// not ahead of its store.
+SeriesFinder::Verdict SeriesFinder::CompareDataDirs(Candidate& candidate, const Capture& capture) {
+  const bool is_read = !candidate.read_path.empty();
+  if (!is_read && !candidate.is_verified && !candidate.is_own) return Verdict::kForeign;
+  if (candidate.head->last <= capture.store.revision &&
+      (!is_read || candidate.origin.SharesDataWith(capture.origin)))
+    return Verdict::kOwn;
+  // A member that is behind may not know the newest members either.
+  candidate.is_foreign = capture.is_current;
+  return capture.is_current ? Verdict::kForeign : Verdict::kNeedsQuorum;
+}
+
+// A cluster that was founded in this epoch has hardly had the time to lose a series.
 bool SeriesFinder::WaitsFor(Candidate& candidate, const Capture& capture) {
   const EpochChain& chain = capture.origin.epochs;
-  const bool is_new = !chain.empty() && chain.epochs.back().number == 1;
+  const bool is_new = chain.epochs.back().number == 1 &&
+                      chain.epochs.back().start.revision <= capture.origin.timeline.first_revision;
   const bool is_named = candidate.head && IsWithin(*candidate.head, chain);
   candidate.failing_since = std::min(candidate.failing_since, clock_.Now());
   return clock_.Now() - candidate.failing_since < max_step_ / (is_new || is_named ? 10 : 1);
@@ -167,7 +180,7 @@ absl::StatusOr<bool> SeriesFinder::IsTrunk(Candidate& candidate, const Capture& 
   const FileName& head = *candidate.head;
   const bool is_current_series = &candidate == own_.get();
   candidate.clones.clear();
-  if (head.is_format1()) return candidate.index.ForeignEpochs().empty();
+  if (!head.has_epoch()) return candidate.index.ForeignEpochs().empty();
   if (!IsWithin(head, chain) && !(is_current_series && IsOwnFile(head, chain))) return false;
   // What a member has not archived counts only if it has been writing here: a disk that was rolled
   // back must not take the series over, whatever its clock says.
@@ -176,7 +189,7 @@ absl::StatusOr<bool> SeriesFinder::IsTrunk(Candidate& candidate, const Capture& 
   int corrupt = 0;
   for (const Span& epoch : candidate.index.ForeignEpochs()) {
     const auto has_it = [&](const EpochChain& clone) { return IsWithin(epoch.end, clone); };
-    if (epoch.end.is_format1() || std::ranges::any_of(candidate.clones, has_it)) continue;
+    if (!epoch.end.has_epoch() || std::ranges::any_of(candidate.clones, has_it)) continue;
     absl::StatusOr<EpochChain> clone = ChainOf(candidate, epoch.end);
     // The name is enough for a file that continues one of this member's epochs.
     if (const replica::Epoch* const shared = chain.Find(epoch.end.epoch_number);
@@ -257,8 +270,10 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::CompareHead(Candidate& candi
     witness = ReadWitness(*held, revision).value_or(0);
   const bool has_both = is_read && witness != 0 && candidate.witness != 0;
   candidate.is_foreign = has_both && witness != candidate.witness;
-  candidate.is_verified |= has_both || !candidate.head->is_format1() ||
-                           revision == capture.origin.timeline.first_revision;
+  // A timeline's first revision has no record, and only one possible state.
+  const bool has_evidence = has_both || revision == capture.origin.timeline.first_revision;
+  if (has_evidence && !candidate.is_foreign) candidate.verified_revision = revision;
+  candidate.is_verified |= has_evidence || candidate.head->has_epoch();
   return candidate.is_foreign ? Verdict::kForeign : Verdict::kOwn;
 }
 
@@ -303,6 +318,11 @@ void SeriesFinder::ListOthers(const Origin& own) {
   }
 }
 
+std::optional<FileName> SeriesFinder::unverified_head() const {
+  const std::optional<FileName> head = own_->index.Head();
+  return head && !head->has_epoch() && !HasVerified(*head) ? head : std::nullopt;
+}
+
 bool SeriesFinder::IsContested(const EpochChain& chain) const {
   const auto is_ahead = [&](const auto& each) { return chain.end.index < each.second; };
   if (!chain.empty() && std::ranges::any_of(own_->indexes_to_reach, is_ahead)) return true;
@@ -323,7 +343,7 @@ std::vector<EpochChain> SeriesFinder::DependentClones(const EpochChain& chain) {
   for (const auto& [series, other] : candidates_) {
     if (clones.empty() || other == own_ || !other->index.has_foreign_base()) continue;
     const FileName newest = other->index.ForeignEpochs().front().end;
-    if (newest.is_format1()) continue;
+    if (!newest.has_epoch()) continue;
     const EpochChain continued = ChainOf(*other, newest).value_or(EpochChain());
     std::erase_if(clones, [&](const EpochChain& clone) {
       // If the newest file is a part of a backlog, its index is too low to compare.
@@ -367,9 +387,7 @@ absl::Status SeriesFinder::CheckOthersFiles(const Capture& capture, size_t max_f
 std::string SeriesFinder::NameOfNewSeries(const Capture& capture) const {
   PINTLE_CHECK(own_ == nullptr, "a member continues its series if it can");
   const Origin& origin = capture.origin;
-  const uint64_t seed = origin.epochs.empty() ? writer::previous_release::SeedOfSeries(
-                                                    origin, capture.status.raft_term, capture.time)
-                                              : origin.epochs.epochs.back().id;
+  const uint64_t seed = origin.epochs.epochs.back().id;
   for (uint64_t attempt = 0;; ++attempt) {
     const uint64_t suffix = base::Hash64(absl::StrCat(attempt), seed);
     std::string series = SeriesName(origin.timeline.id, static_cast<uint32_t>(suffix));
@@ -383,6 +401,7 @@ std::string SeriesFinder::NameOfNewSeries(const Capture& capture) const {
 }
 
 void SeriesFinder::Adopt(const std::string& series, const FileName& first_file) {
+  PINTLE_CHECK(own_ == nullptr, "a member has one series at a time");
   own_ = candidates_[series] = std::make_shared<Candidate>(Candidate{
       .index = {files_.bucket(), series, max_step_}, .is_own = true, .is_verified = true});
   own_->index.Add(first_file);

@@ -52,8 +52,6 @@ class SeriesFinder {
 
   // As of the last Choose. Null: there is none. The functions after others() require one.
   SeriesIndex* own() const { return own_ == nullptr ? nullptr : &own_->index; }
-  // Whether release 1.2.0 may find something to restore at the location.
-  bool MayHaveFormat1() const;
   const std::vector<Other>& others() const { return others_; }
   // Whether a clone in that series has as good a claim to it as `chain`.
   bool IsContested(const replica::EpochChain& chain) const;
@@ -63,12 +61,10 @@ class SeriesFinder {
   }
   // The clones in that series that no other series continues. They need some of its files.
   std::vector<replica::EpochChain> DependentClones(const replica::EpochChain& chain);
-  // The newest file, if it has format 1 and a compaction has removed the evidence for it.
-  std::optional<FileName> unverified_head() const {
-    return own_->is_verified ? std::nullopt : own_->head;
-  }
-  // This member has written a base.
-  void MarkVerified() { own_->is_verified = true; }
+  // Whether a witness has shown that the series has this member's history at the end of `file`.
+  bool HasVerified(const FileName& file) const { return own_->verified_revision == file.last; }
+  // The newest file, if it has no epoch and a compaction has removed its witness.
+  std::optional<FileName> unverified_head() const;
   // Reads some of the files that others have added. A leader that was resumed from a memory image
   // continues its epoch, so only the witnesses tell its files apart.
   absl::Status CheckOthersFiles(const Capture& capture, size_t max_files);
@@ -97,6 +93,7 @@ class SeriesFinder {
     // For the clones that have another key or a later format, by the ID of their epoch.
     std::map<uint64_t, uint64_t> indexes_to_reach{};
     absl::Time failing_since = absl::InfiniteFuture();
+    std::optional<int64_t> verified_revision{};
     bool is_own = false;  // at the last Choose
     bool is_verified = false;
     bool is_corrupt = false;
@@ -116,7 +113,7 @@ class SeriesFinder {
   absl::Status ReadHead(Candidate& candidate);
   absl::StatusOr<Verdict> CompareHead(Candidate& candidate, const Capture& capture,
                                       const replica::ArchiveFeed& feed);
-  static Verdict CompareFormat1(Candidate& candidate, const Capture& capture);  // previous_release
+  static Verdict CompareDataDirs(Candidate& candidate, const Capture& capture);
   bool WaitsFor(Candidate& candidate, const Capture& capture);
   bool IsRemovable(uint64_t timeline, const Origin& origin, const Origin& own) const;
   void ListOthers(const Origin& own);

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "server/archive/writer/previous_release/format1.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -18,8 +17,7 @@ void AddToEpochs(const Span& span, std::map<uint64_t, Span>& epochs) {
 
 // Whether a member that is behind could find the file in its history later.
 bool MayContinueChain(const FileName& file, const replica::EpochChain& chain) {
-  if (file.is_format1()) return false;
-  if (chain.empty() || file.epoch_number > chain.epochs.back().number) return true;
+  if (file.epoch_number > chain.epochs.back().number) return true;
   return file.epoch_id == chain.epochs.back().id && !IsWithin(file, chain);
 }
 
@@ -30,22 +28,22 @@ std::string NameOfCounter(uint32_t counter) {
 }  // namespace
 
 bool IsOwnFile(const FileName& file, const replica::EpochChain& chain) {
-  if (chain.empty()) return file.is_format1();
+  if (chain.empty()) return !file.has_epoch();
   const replica::Epoch& oldest = chain.epochs.front();
   return file.epoch_number < oldest.number ? file.last <= oldest.parent_end.revision
                                            : IsWithin(file, chain);
 }
 
-absl::Status SeriesIndex::List(absl::Time now, Depth depth) {
+absl::Status SeriesIndex::List(Depth depth) {
   listed_.reset();
   Listed listed;
   // Bases first: one that is newer than all listed segments would look like a gap.
   PINTLE_ASSIGN_OR_RETURN(listed.bases, ListBases(bucket_, series_));
   bool has_end = false;
   if (depth == Depth::kBrief) {
-    PINTLE_ASSIGN_OR_RETURN(has_end, ListOpenDirectory(now, listed));
+    PINTLE_ASSIGN_OR_RETURN(has_end, ListOpenDirectory(listed));
   }
-  if (!has_end) PINTLE_RETURN_IF_ERROR(ListNewest(now, listed));
+  if (!has_end) PINTLE_RETURN_IF_ERROR(ListNewest(listed));
   if (depth == Depth::kOlder) ListOlder(listed);
   listed_ = std::move(listed);
   ++listings_;
@@ -70,8 +68,8 @@ absl::StatusOr<std::optional<FileName>> SeriesIndex::ListOnce(const std::string&
 }
 
 // True: the log has grown there without a hole, and so needs no other listing.
-absl::StatusOr<bool> SeriesIndex::ListOpenDirectory(absl::Time now, Listed& listed) {
-  const std::string open = last_counter_ == 0 ? HourOf(now) : NameOfCounter(last_counter_);
+absl::StatusOr<bool> SeriesIndex::ListOpenDirectory(Listed& listed) {
+  const std::string open = NameOfCounter(last_counter_);
   const auto known = directories_.find(open);
   if (known == directories_.end() || DirectoryOf(listed_head_) != open ||
       listed.bases.files.size() > bases().size())
@@ -82,7 +80,7 @@ absl::StatusOr<bool> SeriesIndex::ListOpenDirectory(absl::Time now, Listed& list
          SpansOf(segments).size() <= known->second.spans.size();
 }
 
-absl::Status SeriesIndex::ListNewest(absl::Time now, Listed& listed) {
+absl::Status SeriesIndex::ListNewest(Listed& listed) {
   constexpr size_t kFewDirectories = 4;
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log, ListLogDirectories(bucket_, series_));
   std::erase_if(log, [](const std::string& name) { return !ParseCounter(name) && !IsHour(name); });
@@ -92,10 +90,11 @@ absl::Status SeriesIndex::ListNewest(absl::Time now, Listed& listed) {
   // Newest first, so that a segment which arrives meanwhile leaves no hole.
   std::vector<std::string> added(log.rbegin(), log.rend());
   std::erase_if(added, [&](const std::string& name) { return directories_.contains(name); });
-  if (added.size() > kFewDirectories && directories_.empty()) added.resize(2);
+  // The log ends in the last two counters. If it has only the hours of format 1, a wrong clock may
+  // have put its end into any of them, so all are listed once.
+  if (added.size() > kFewDirectories && directories_.empty() && ParseCounter(log.back()))
+    added.resize(2);
   for (const std::string& name : added) PINTLE_RETURN_IF_ERROR(list(name).status());
-  if (!ParseCounter(log.back()))
-    return writer::previous_release::ListNewestHours(log, listed.bases.files, Spans(), now, list);
   PINTLE_RETURN_IF_ERROR(list(log.back()).status());
   // Until its next look, another writer may not know that a directory has been begun.
   if (log.size() > 1 && listed.segments[log.back()].size() < kFilesPerDirectory / 16)
@@ -118,6 +117,7 @@ void SeriesIndex::ListOlder(Listed& listed) {
 }
 
 bool SeriesIndex::Classify(const replica::EpochChain& chain, bool is_current) {
+  PINTLE_CHECK(!chain.empty(), "only a chain tells whose files they are");
   if (!listed_) return true;
   std::set<uint64_t> forked;
   for (const Span& epoch : ForeignEpochs()) forked.insert(epoch.end.epoch_id);
@@ -176,7 +176,7 @@ void SeriesIndex::AddSegment(const FileName& segment, bool is_added) {
   Directory& directory = directories_[DirectoryOf(segment)];
   directory.spans.push_back({segment.first, segment});
   directory.spans = MergeSpans(std::move(directory.spans));
-  if (segment.is_format1()) ExtendSteadyRuns(directory.runs, segment, max_step_);
+  if (!segment.has_epoch()) ExtendSteadyRuns(directory.runs, segment, max_step_);
   absl::Duration& elapsed = directory.elapsed[segment.epoch_number];
   elapsed = std::max(elapsed, segment.elapsed);
   directory.oldest = std::min(directory.oldest.value_or(segment), segment, EndsBefore);
@@ -206,13 +206,14 @@ std::vector<FileName> SeriesIndex::TakeOthersFiles() {
 }
 
 void SeriesIndex::Add(const FileName& file) {
+  PINTLE_CHECK(file.has_epoch(), "a member writes only files with an epoch");
   listed_.reset();
   ignored_.erase(PathOf(series_, file));
   if (file.is_base()) {
     bases_.files.insert(std::ranges::upper_bound(bases_.files, file, EndsBefore), file);
     return;
   }
-  PINTLE_CHECK(file.is_format1() || file.directory >= last_counter_, "the log grows at its end");
+  PINTLE_CHECK(file.directory >= last_counter_, "the log grows at its end");
   last_counter_ = std::max(last_counter_, file.directory);
   last_added_ = PathOf(series_, file);
   AddSegment(file, /*is_added=*/true);
@@ -252,7 +253,7 @@ std::vector<Span> SeriesIndex::Spans() const {
   spans.front().first = 1;
   for (size_t i = 1; i < spans.size(); ++i) {
     const auto is_begun = [&](const FileName& base) { return base.last + 1 == spans[i].first; };
-    if (spans[i].end.is_format1() || (std::ranges::none_of(bases(), is_begun) &&
+    if (!spans[i].end.has_epoch() || (std::ranges::none_of(bases(), is_begun) &&
                                       std::ranges::none_of(bases_with_pieces(), is_begun)))
       spans[i].first = spans[i - 1].end.last + 1;
   }
@@ -269,12 +270,13 @@ std::optional<FileName> SeriesIndex::Head() const {
 }
 
 absl::Duration SeriesIndex::ProvenAge(const FileName& file) const {
-  if (file.is_format1()) {
+  if (!file.has_epoch()) {
     std::vector<SteadyRun> runs;
     for (const auto& [name, directory] : directories_)
       runs.insert(runs.end(), directory.runs.begin(), directory.runs.end());
-    // The first epoch's elapsed time counts from its leader's election, long before the rise.
-    const auto next = std::ranges::find(bases(), false, &FileName::is_format1);
+    // Under release 1.3.0, the first epoch's elapsed time could count from an election long before
+    // the epoch began. So only the time since the first base with an epoch is added.
+    const auto next = std::ranges::find_if(bases(), &FileName::has_epoch);
     return RunningTimeSince(file, std::move(runs), max_step_) +
            (next == bases().end() ? absl::ZeroDuration() : ProvenAge(*next));
   }

@@ -18,7 +18,7 @@
 #include "absl/time/time.h"
 #include "server/archive/format/coverage.h"
 #include "server/archive/format/listing.h"
-#include "server/archive/writer/previous_release/running_time.h"
+#include "server/archive/writer/running_time.h"
 
 namespace pintle::server::archive {
 
@@ -41,7 +41,7 @@ class SeriesIndex {
       : bucket_(bucket), series_(std::move(series)), max_step_(max_step) {}
 
   // Lists the bases and some directories. Only Classify changes the summary.
-  absl::Status List(absl::Time now, Depth depth);
+  absl::Status List(Depth depth);
   // Whether another writer has appended since the last listing. It takes one request.
   bool HasUnlistedSegments() const;
   // With a chain from after the listing. False: a file continues the chain, so only a state that a
@@ -51,16 +51,13 @@ class SeriesIndex {
   void Add(const FileName& file);
   // This corrupt file of the last listing counts as missing from now on.
   void Ignore(const FileName& file);
-  void NoteGuard() { bases_.has_guard = true; }
 
   // The newest segments with records that a listing has found, and this member has not added.
   std::vector<FileName> TakeOthersFiles();
 
   // Every directory has been listed.
   bool is_complete() const { return unlisted_.empty(); }
-  bool has_guard() const { return bases_.has_guard; }
   bool has_foreign_base() const { return !foreign_bases_.empty(); }
-  bool HasFormat1() const;
   bool IsIgnored(const FileName& file) const { return ignored_.contains(PathOf(series_, file)); }
   bool IsLastAdded(const FileName& file) const { return PathOf(series_, file) == last_added_; }
   const std::string& series() const { return series_; }
@@ -104,8 +101,8 @@ class SeriesIndex {
 
   // Returns the directory's last segment.
   absl::StatusOr<std::optional<FileName>> ListOnce(const std::string& directory, Listed& listed);
-  absl::StatusOr<bool> ListOpenDirectory(absl::Time now, Listed& listed);
-  absl::Status ListNewest(absl::Time now, Listed& listed);
+  absl::StatusOr<bool> ListOpenDirectory(Listed& listed);
+  absl::Status ListNewest(Listed& listed);
   void ListOlder(Listed& listed);
   void Summarize();
   void AddSegment(const FileName& segment, bool is_added);

@@ -40,6 +40,8 @@ absl::Status AddLeases(const kv::BackendReader& store, const std::set<kv::LeaseI
 
 absl::StatusOr<int64_t> AddRevisions(const replica::HeldStore& store, int64_t archived,
                                      size_t max_bytes, Contents& contents) {
+  PINTLE_CHECK(archived <= store.revision,
+               "the archive is not ahead of the store that continues it");
   constexpr size_t kMaxRecordsBytes = kMaxPayloadBytes / 3 * 2;
   std::string& entries = contents.entries;
   std::set<kv::LeaseId> leases;

@@ -92,7 +92,7 @@ class BackupPast final : public Past {
 
   absl::StatusOr<int64_t> LatestRevisionAt(const archive::When& when,
                                            int64_t earliest) const override {
-    return when.time ? revision_ : earliest;  // its writes have no times
+    return archive::LatestRevisionInCopy(when, earliest, revision_);
   }
 
   std::vector<archive::Moment> Generations() const override { return {{.revision = revision_}}; }

@@ -75,7 +75,6 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   base::FaultPoint("apply.written");
   if (!events_.empty()) {
     deps_.counters.CountPuts(events_);
-    if (deps_.archive_feed != nullptr) NoteTimeOfBatch();
     const int64_t revision = events_.back().revision.main;
     deps_.hub.Publish(std::exchange(events_, {}), revision);
   }
@@ -89,13 +88,6 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   deps_.growth.AfterBatch();
   AnswerAll(last);
   return applied;
-}
-
-void Applier::NoteTimeOfBatch() {
-  deps_.archive_feed->local_marks().NoteTime(events_.front().revision.main - 1,
-                                             {.revision = events_.back().revision.main,
-                                              .time = deps_.clock.WallTime(),
-                                              .is_late = !deps_.lifecycle.InStep()});
 }
 
 void Applier::EndEntry(raft::EntryId id) {
@@ -218,12 +210,7 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   }
   for (size_t i = earlier_events; i < events_.size(); ++i) event_bytes_ += MemoryOf(events_[i]);
   const bool has_written = events_.size() > earlier_events;
-  if (has_written) {
-    const std::string_view author = AuthorOf(proposal);
-    deps_.journal.AddAuthor(events_.back().revision.main - 1, author);
-    if (deps_.archive_feed != nullptr)
-      deps_.archive_feed->local_marks().NoteAuthor(events_.back().revision.main, UserOf(proposal));
-  }
+  if (has_written) deps_.journal.AddAuthor(events_.back().revision.main - 1, AuthorOf(proposal));
   if (proposal.kind == RequestKind::kLeaseGrant || proposal.kind == RequestKind::kLeaseRevoke ||
       std::holds_alternative<kv::auth::Request>(*command))
     JournalChanges(deps_.store.applied_revision() - (has_written ? 1 : 0), id.index);

@@ -28,7 +28,6 @@
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/apply_progress.h"
-#include "server/replica/core/lifecycle.h"
 #include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
@@ -69,9 +68,7 @@ class Applier {
     StoreFreezer& freezer;
     ApplyProgress& apply_progress;
     LoopMailbox& loop_mailbox;
-    const Lifecycle& lifecycle;
     Delays& delays;
-    ArchiveFeed* archive_feed;  // may be null
   };
   // `last_index`: the end of the log at the start; the tokens of the entries up to there are lost.
   Applier(const Dependencies& dependencies, raft::Index last_index);
@@ -116,7 +113,6 @@ class Applier {
   void ApplyNoOp(const raft::Entry& entry);
   void JournalChanges(int64_t revision, raft::Index index);
   void EndEntry(raft::EntryId id);
-  void NoteTimeOfBatch();
   void Follow(RequestKind kind, const kv::Command& command,
               const absl::StatusOr<kv::CommandResult>& result, raft::Index index);
   void AddAnswer(const DecodedProposal& proposal, raft::EntryId id,

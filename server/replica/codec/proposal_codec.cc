@@ -86,9 +86,4 @@ std::string_view AuthorOf(const DecodedProposal& proposal) {
   return noted.empty() ? user : noted;
 }
 
-std::string_view UserOf(const DecodedProposal& proposal) {
-  return proposal.caller.origin == Caller::Origin::kCluster ? DecodeAuthor(AuthorOf(proposal)).user
-                                                            : proposal.caller.user;
-}
-
 }  // namespace pintle::server::replica

@@ -36,7 +36,5 @@ bool IsProposalOf(RequestKind kind, std::string_view payload);
 bool DecodeProposal(std::string_view payload, DecodedProposal& proposal);
 // As EncodeAuthor has it; empty: unknown.
 std::string_view AuthorOf(const DecodedProposal& proposal);
-// The etcd or Kubernetes user alone. Before feature level 6, only that can be trusted.
-std::string_view UserOf(const DecodedProposal& proposal);
 
 }  // namespace pintle::server::replica

@@ -25,8 +25,9 @@ constexpr uint64_t kFullSpoolPartBytes = uint64_t{32} << 20;
 constexpr int kMaxSpoolPartCommits = 256;
 constexpr uint64_t kTicksPerTrim = 10;
 
-// Without epochs, the archiver needs whole stores, and times that are only in memory. A store that
-// lacks its last revision has just begun a timeline, and with it a new series.
+// A part outlasts a restart, and only its epochs then show that it still has the member's history.
+// So a store from before the first epoch stays in memory. A store that lacks its last revision has
+// just begun a timeline, and with it a new series.
 bool IsWorthSpooling(const HeldStore& held) {
   bool has_last_revision = false;
   held.content

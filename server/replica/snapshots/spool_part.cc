@@ -78,8 +78,7 @@ absl::StatusOr<HeldStore> ReadSpoolPart(storage::FileSystem& files, const std::s
   const std::optional<kv::StoredState> state = kv::ParseState(state_bytes);
   const std::optional<int64_t> after = kv::ParseNumber(after_bytes);
   if (!state || !after) return absl::DataLossError(directory + " has a corrupt state");
-  return HeldStore{std::make_shared<SpoolPartReader>(files, directory), *after, state->revision,
-                   /*is_whole=*/false};
+  return HeldStore{std::make_shared<SpoolPartReader>(files, directory), *after, state->revision};
 }
 
 uint64_t BytesOfSpoolPart(storage::FileSystem& files, const std::string& directory) {
@@ -166,8 +165,8 @@ absl::Status SpoolPartWriter::CopyState(const kv::BackendReader& source) {
 absl::StatusOr<HeldStore> SpoolPartWriter::Commit() {
   PINTLE_CHECK(revision_ > after_, "an Append is complete");
   PINTLE_RETURN_IF_ERROR(store_->Flush());
-  return HeldStore{std::make_shared<SpoolPartReader>(files_, directory_, store_), after_, revision_,
-                   /*is_whole=*/false};
+  return HeldStore{std::make_shared<SpoolPartReader>(files_, directory_, store_), after_,
+                   revision_};
 }
 
 }  // namespace pintle::server::replica

@@ -75,12 +75,7 @@ HeldStore StoreFreezer::FreezeForArchive() {
 void StoreFreezer::ScheduleForArchive(ArchiveDone done) {
   deps_.apply_mailbox.Post([this, done = std::move(done)]() mutable {
     if (!deps_.repair.usable()) return done(std::nullopt);
-    HeldStore held = FreezeForArchive();
-    // A snapshot's revisions have no time yet, and may be newer than the archiver's request.
-    if (deps_.archive_feed != nullptr)
-      deps_.archive_feed->local_marks().NoteTime(
-          0, {held.revision, deps_.clock.WallTime(), /*is_late=*/true});
-    done(std::move(held));
+    done(FreezeForArchive());
   });
 }
 

@@ -159,8 +159,6 @@ class ChangesTest : public testing::TestWithParam<int> {
     }
     stored_.swap(earlier);
     member_.Start(options_, 4 + Below(1000));
-    for (const Written& each : written_)
-      member_.feed().local_marks().NoteAuthor(each.id.revision.main, each.author);
     WriteAtRandom();
     member_.Tick();
     stored_.merge(earlier);

@@ -1,15 +1,11 @@
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
 #include "base/byte_codec.h"
 #include "kv/record/memory_backend.h"
 #include "server/replica/archive_feed.h"
@@ -18,8 +14,6 @@
 
 namespace pintle::server::replica {
 namespace {
-
-absl::Time TimeOfRevision(int64_t revision) { return absl::FromUnixMillis(revision / 3 * 10); }
 
 class PinningStore : public kv::MemoryBackend {
  public:
@@ -30,39 +24,22 @@ class PinningStore : public kv::MemoryBackend {
   const uint64_t bytes_;
 };
 
-TEST(ArchiveFeed, GivesEachRevisionItsTimeAndAuthorWhileApplyGoesOn) {
-  constexpr int64_t kRevisions = 30'000;
-  const auto author_of = [](int64_t revision) { return absl::StrCat("user", revision / 7 % 3); };
+TEST(ArchiveFeed, KeepsEveryUnreleasedRevisionWhileApplyGoesOn) {
+  constexpr int64_t kRevisions = 2000;
   ArchiveFeed feed;
-  std::atomic<int64_t> applied = 0;
-  const std::jthread apply([&] {
-    for (int64_t revision = 1; revision <= kRevisions; applied = revision++) {
-      feed.local_marks().NoteAuthor(revision, author_of(revision));
-      feed.local_marks().NoteTime(revision - 1, {revision, TimeOfRevision(revision)});
+  std::atomic<int64_t> held = 0;
+  const std::jthread apply([&](const std::stop_token& stop) {
+    for (int64_t revision = 1; revision <= kRevisions; held = revision++) {
+      while (feed.held_count() == ArchiveFeed::kMaxHeld && !stop.stop_requested())
+        std::this_thread::yield();
+      feed.Hold({std::make_shared<PinningStore>(0), revision - 1, revision});
     }
   });
-  for (int64_t archived = 0; archived < kRevisions; feed.Release(archived)) {
-    const int64_t last = std::min<int64_t>(applied, archived + 1 + archived % 50);
-    const std::vector<TimeMark> marks =
-        feed.local_marks().Marks(archived + 1, last, absl::InfiniteFuture());
-    const std::vector<Authorship> authors = feed.local_marks().Authors(archived + 1, last);
-    for (; archived < last; ++archived) {
-      const auto mark = std::ranges::lower_bound(marks, archived + 1, {}, &TimeMark::revision);
-      ASSERT_EQ(mark->time, TimeOfRevision(archived + 1));
-      ASSERT_FALSE(mark->is_late);
-      ASSERT_EQ(
-          std::ranges::lower_bound(authors, archived + 1, {}, &Authorship::last_revision)->user,
-          author_of(archived + 1));
-    }
+  for (int64_t archived = 0; archived < kRevisions; feed.Release(++archived)) {
+    while (held <= archived) std::this_thread::yield();
+    ASSERT_EQ(feed.HeldAfter(archived).value_or(HeldStore()).revision, archived + 1);
   }
-}
-
-TEST(ArchiveFeed, TimesThatItNeverSawAreLate) {
-  ArchiveFeed feed;
-  feed.local_marks().NoteTime(10, {11, absl::FromUnixSeconds(5)});
-  const std::vector<TimeMark> marks = feed.local_marks().Marks(8, 12, absl::FromUnixSeconds(9));
-  ASSERT_EQ(marks.size(), 3);
-  EXPECT_TRUE(marks[0].is_late && !marks[1].is_late && marks[2].is_late);
+  EXPECT_EQ(feed.held_count(), 0);
 }
 
 TEST(ArchiveFeed, HoldsABoundedNumberOfStoresAndBytes) {
@@ -86,7 +63,6 @@ TEST(AuthorOf, TakesTheNoteExceptFromEtcdsLog) {
   const auto bob = kv::auth::Caller::User("bob", 1);
   EXPECT_EQ(AuthorOf({.request_id = 1, .caller = bob, .body = body}), "alice");
   EXPECT_EQ(AuthorOf({.request_id = 0, .caller = bob, .body = body}), "bob");
-  EXPECT_EQ(UserOf({.request_id = 1, .caller = bob, .body = body}), "bob");
   EXPECT_EQ(AuthorOf({.request_id = 1, .caller = bob, .body = WithAuthorNote("", body)}), "bob");
 }
 

@@ -16,6 +16,7 @@
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/envelope.h"
 #include "server/archive/reader/fold.h"
+#include "server/archive/reader/lead.h"
 #include "server/archive/reader/own_series.h"
 
 namespace pintle::server::archive {
@@ -123,6 +124,12 @@ TEST_F(GoldenArchive, MayBelongToAnyCluster) {
   EXPECT_EQ(FindOwnSeries(files_, {1}).value(), catalog_.series().name);
 }
 
+TEST_F(GoldenArchive, MayHaveWritesThatAnySurvivorLacks) {
+  Survivor survivor{.timeline = {.id = catalog_.series().timeline(), .last_revision = 6}};
+  survivor.epochs.Begin({.id = 1, .start = {20, 6}});
+  EXPECT_TRUE(absl::IsFailedPrecondition(FindLead(files_, survivor).status()));
+}
+
 class GoldenArchive2 : public GoldenArchive {
  protected:
   GoldenArchive2() : GoldenArchive("version2") {}
@@ -144,6 +151,13 @@ TEST_F(GoldenArchive2, HasEpochsAndTimes) {
   EXPECT_EQ(catalog_.series().epochs().epochs[0].id, 0xb61beb03beea701);
   EXPECT_EQ(catalog_.series().epochs().epochs[1].parent_end.revision, 3);
   EXPECT_EQ(catalog_.Find({.time = absl::FromUnixMillis(1'799'185'713'905)}).value().revision, 2);
+}
+
+TEST_F(GoldenArchive2, CountsTheWritesThatASurvivorLacksOnlyByEpochs) {
+  Survivor survivor{.timeline = {.id = catalog_.series().timeline(), .last_revision = 3}};
+  EXPECT_TRUE(absl::IsFailedPrecondition(FindLead(files_, survivor).status()));
+  survivor.epochs = catalog_.series().epochs().UntilRevision(3);
+  EXPECT_EQ(FindLead(files_, survivor).value().count.writes, 2);
 }
 
 TEST_F(GoldenArchive, EncodesAsItDid) { ExpectSameEncoding(); }

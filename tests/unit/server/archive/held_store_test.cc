@@ -31,14 +31,23 @@ struct DamagedStore : kv::MemoryBackend {
 
 class HeldStoreTest : public ::testing::Test {
  protected:
-  void SetUp() override { feed_.Hold({damaged_, /*compacted=*/1, /*revision=*/2}); }
+  void SetUp() override {
+    chain_.Begin({.id = 1, .start = {1, 1}});
+    chain_.end = {2, 2};
+    kv::BackendBatch batch;
+    batch.Put(kv::ServerKey(replica::kEpochsMeta), EncodeEpochChain(chain_));
+    ASSERT_TRUE(damaged_->Apply(batch).ok());
+    feed_.Hold({damaged_, /*compacted=*/1, /*revision=*/2});
+  }
   absl::Status Write(const std::shared_ptr<const kv::BackendReader>& current) {
     Capture capture;
+    capture.origin.epochs = chain_;
     capture.store = {current, /*compacted=*/2, /*revision=*/2};
     return writer_.WriteAfter("series", 1, {.last = 1}, capture, /*is_wanted=*/false).status();
   }
 
   const std::shared_ptr<DamagedStore> damaged_ = std::make_shared<DamagedStore>();
+  replica::EpochChain chain_;
   MemoryBucket::Files written_;
   ArchiveFiles files_{std::make_shared<MemoryBucket>(written_), {}};
   replica::ArchiveFeed feed_;

@@ -59,12 +59,12 @@ class ModelArchive {
 
   std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
     FileName name = NameOf(first, last, contents);
-    contents.has_all_changes = !name.is_format1() && !loses_changes;
+    contents.has_all_changes = name.has_epoch() && !loses_changes;
     for (int64_t revision = first; revision <= last; ++revision) {
       AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
       const absl::Time time = lag > 0 ? ClockAt(last + lag) : ClockAt(revision);
       contents.marks.push_back({revision, time, /*is_late=*/lag > 0, name.epoch_number});
-      if (!name.is_format1()) contents.marks.back().elapsed = ElapsedAt(revision);
+      if (name.has_epoch()) contents.marks.back().elapsed = ElapsedAt(revision);
       name.time = std::max(name.time, time);
     }
     contents.previous_witness = Witness(first - 1);

@@ -33,7 +33,7 @@ int64_t KeptRevision(double written, double now) {
     file.first = 0;
     if (hour % 24 == 0) index.Add(file);
   }
-  const FileName* kept = OldestKeptBase(index, absl::Hours(7 * 24), Day(now));
+  const FileName* kept = OldestKeptBase(index, absl::Hours(7 * 24));
   return kept == nullptr ? 0 : kept->last;
 }
 
@@ -61,10 +61,13 @@ class RetentionOfFiles : public testing::Test {
   }
 
   absl::Status Prune(const std::vector<SeriesFinder::Other>& others) {
-    PINTLE_RETURN_IF_ERROR(index_.List(Day(9), SeriesIndex::Depth::kNewest));
-    EXPECT_TRUE(index_.Classify({}, /*is_current=*/true));
+    PINTLE_RETURN_IF_ERROR(index_.List(SeriesIndex::Depth::kNewest));
+    // The files have format 1, and precede the first epoch.
+    replica::EpochChain chain{.end = {9, 7}};
+    chain.Begin({.id = 1, .start = {10, 7}});
+    EXPECT_TRUE(index_.Classify(chain, /*is_current=*/true));
     Retention retention(files_);
-    retention.PlanBefore(index_.bases().back(), index_, {}, {}, others);
+    retention.PlanBefore(index_.bases().back(), index_, chain, {}, others);
     while (retention.has_work()) PINTLE_RETURN_IF_ERROR(retention.Step());
     return absl::OkStatus();
   }

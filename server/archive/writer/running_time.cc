@@ -1,4 +1,4 @@
-#include "server/archive/writer/previous_release/running_time.h"
+#include "server/archive/writer/running_time.h"
 
 #include <algorithm>
 #include <vector>
