@@ -12,6 +12,7 @@
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/system_cas.h"
+#include "base/timers.h"
 #include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/bucket.h"
 
@@ -169,7 +170,9 @@ void CurlClient::SetLimits(void* handle, Watchdog& watchdog) {
   curl_.set(handle, CURLOPT_CONNECTTIMEOUT, 10L);
   if (!watchdog.allows_slowness()) {
     curl_.set(handle, CURLOPT_LOW_SPEED_LIMIT, 1024L);
-    curl_.set(handle, CURLOPT_LOW_SPEED_TIME, 20L);
+    // NOLINTNEXTLINE(google-runtime-int): libcurl's type
+    const long seconds = absl::ToInt64Seconds(base::Timer("s3.stall", absl::Seconds(20)));
+    curl_.set(handle, CURLOPT_LOW_SPEED_TIME, seconds);
   }
   curl_.set(handle, CURLOPT_TIMEOUT, watchdog.allows_slowness() ? 6 * 3600L : 600L);
   curl_.set(handle, CURLOPT_NOPROGRESS, 0L);

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/timers.h"
 #include "server/archive/bucket/bucket.h"
 
 namespace pintle::server::archive {
@@ -26,8 +27,9 @@ struct Location {
   // The user who controls `credentials_file` and `environment`. Root runs a credential_process as
   // that user or, if this is 0, as the file's owner.
   uid_t settings_owner = 0;
-  bool may_prompt = false;                        // a credential_process gets the terminal
-  absl::Duration retry_time = absl::Seconds(30);  // from the first failure of an outage
+  bool may_prompt = false;  // a credential_process gets the terminal
+  // From the first failure of an outage.
+  absl::Duration retry_time = base::Timer("s3.retry", absl::Seconds(30));
   absl::Duration max_retry_after{};  // a Retry-After up to this is obeyed even past `retry_time`
   void (*warn)(const std::string&) = nullptr;  // about retries that take long; from any thread
   // Ends any pause between two attempts, and the request then fails. It does not end a transfer, or

@@ -12,15 +12,16 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from tests.e2e.undo.archived_cluster import QUICK_ARCHIVE
 from tests.e2e.undo.fake_sts import FakeSts
 from tests.e2e.undo.faulty_s3 import CUT, FaultyS3, Handler
+from tests.lib import timers
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
 from tests.lib.processes import BINARY, ROOT, Process, main, pintle, run, temporary_directory
 
 OLD = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
-LONGER_THAN_A_STALL = 28  # other requests end after 20 seconds below 1 KiB/s, averaged over 5 seconds
 CLOSED = "http://127.0.0.1:1"
 
 
@@ -30,8 +31,13 @@ class PlacesTest(unittest.TestCase):
         self.s3 = FaultyS3(self.addCleanup)
         self.env = {"PATH": os.environ["PATH"], "TMPDIR": self.folder,
                     "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+        self.shorten(QUICK_ARCHIVE)
         self.member = Member(self.folder)
         self.addCleanup(self.member.stop)
+
+    def shorten(self, seconds):
+        timers.shorten(self.addCleanup, seconds)
+        self.env.update(timers.environment())
 
     def url(self, key):
         return self.s3.url.replace("?", f"/{key}?")
@@ -251,11 +257,12 @@ class PlacesTest(unittest.TestCase):
 
         def trickle(handler, body):
             Handler.respond(handler, 200)
-            for _ in range(LONGER_THAN_A_STALL):
+            for _ in range(9):  # other requests now end after 2 seconds below 1 KiB/s, averaged over 5 seconds
                 handler.wfile.write(b" ")
                 time.sleep(1)
             handler.wfile.write(body)
 
+        self.shorten({"s3.stall": 2})
         self.member.start()
         self.fill(34)
         with mock.patch.object(Handler, "do_POST", join_slowly):
@@ -269,7 +276,8 @@ class PlacesTest(unittest.TestCase):
                 handler.respond = lambda *_: Handler.respond(handler, 503, b"", headers)
             handler.serve()
 
-        pauses = ["31", "1"]  # other failures are retried for 30 seconds
+        self.shorten({"s3.retry": 1})
+        pauses = ["2", "1"]  # other failures are now retried for one second
         self.member.start()
         with mock.patch.object(Handler, "do_PUT", ask_for_pause):
             self.assertIn("retrying for up to 15m", self.save(self.url("x.db")).stderr)
@@ -286,7 +294,8 @@ class PlacesTest(unittest.TestCase):
         self.member.start()
         self.fill(34)
         command = [BINARY, "snapshot", "save", self.url("x.db"), "--endpoints", self.member.client_url]
-        for pause, attempts in (("600", 1), ("31", 2), ("1", 7)):  # the second outlasts the usual retries
+        self.shorten({"s3.retry": 5})
+        for pause, attempts in (("600", 1), ("6", 2), ("1", 7)):  # the second outlasts the usual retries
             asked = []
             save = Process("save", self.folder, command)
             self.addCleanup(save.stop, signal.SIGKILL)
@@ -470,7 +479,7 @@ class PlacesTest(unittest.TestCase):
         self.s3.token = "session"
         Path(self.folder, "token").write_text(sts.token + "\n")
         self.env = {"HOME": self.folder, "AWS_ENDPOINT_URL_STS": sts.url, "AWS_ROLE_ARN": "arn:aws:iam::1:role/a+b",
-                    "AWS_WEB_IDENTITY_TOKEN_FILE": f"{self.folder}/token"}
+                    "AWS_WEB_IDENTITY_TOKEN_FILE": f"{self.folder}/token", **timers.environment()}
         return sts
 
     def test_a_web_identity_comes_after_a_key_and_before_the_shared_files(self):
@@ -540,7 +549,7 @@ class PlacesTest(unittest.TestCase):
 
     def test_credentials_stay_in_use_while_their_renewal_fails(self):
         sts = self.use_web_identity()
-        sts.lifetime = 40  # the renewal is due after half of it
+        sts.lifetime = 14  # the renewal is due after half of it
         self.member.start(f"--archive={self.s3.url}", env=self.env)
         self.wait_archived()
         sts.failures = 1000

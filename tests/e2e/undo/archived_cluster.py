@@ -13,11 +13,15 @@ import time
 import unittest
 from pathlib import Path
 
+from tests.lib import timers
 from tests.lib.cluster import ClusterTest, EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd_servers import ALL_KEYS
 from tests.lib.member import wait_ready
 from tests.lib.processes import BINARY, KUBECTL, pintle, run, temporary_directory
+
+# In seconds. The intervals between looks and between bases follow a short --archive-retention down to the segments' one.
+QUICK_ARCHIVE = {"archive.segment": 0.25, "archive.poll": 0.05, "archive.reopen": 0.25}
 
 
 def new_key(folder, name="archive.key"):
@@ -122,12 +126,15 @@ class ArchivedClusterTest(Archived, ClusterTest):
 class ArchiveTest(Archived, unittest.TestCase):
     """Each test starts its own clusters, which share one archive."""
 
+    shortened_timers = QUICK_ARCHIVE
+
     def start(self, *extra, members=1):
         self.cluster = self.new_cluster(members, [f"--archive={self.archive}", *extra])
         self.cluster.start()
         return self.wait_archived(1)
 
     def setUp(self):
+        timers.shorten(self.addCleanup, self.shortened_timers)
         self.folder = temporary_directory(self.addCleanup)
         self.archive = Path(self.folder, "archive")
 

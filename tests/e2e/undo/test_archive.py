@@ -178,13 +178,13 @@ class OneMember(ArchiveTest):
                          "create +new/key")
 
     def test_retention_removes_only_what_no_kept_time_needs(self):
-        oldest = self.start("--archive-retention=2s")["oldest"]
+        oldest = self.start("--archive-retention=1s")["oldest"]
 
         def moved():
             put(self.cluster, "key", str(time.time()))
             return (archive := self.status()["archive"])["oldest"] not in (oldest, None) and archive
         archive = wait_for("the first base to go", moved)
-        self.assertLess(archive["oldest"]["unixMilliseconds"], (time.time() - 2) * 1000)
+        self.assertLess(archive["oldest"]["unixMilliseconds"], (time.time() - 1) * 1000)
         self.cluster.stop()
         self.assertFalse(list(self.archive.glob(f"*/base/*-{oldest['revision']:014d}-*")))
         self.assertIn("Their base equals the writes before it", self.pintle("archive", "verify", "--offline"))
@@ -237,6 +237,10 @@ class OneMember(ArchiveTest):
         api.delete(config_maps + "/precious")
         self.cluster.etcdctl("del", "--prefix", "/registry/example.com/")
         self.assertIn("ConfigMap/precious had been deleted", self.pintle("undo", "namespace/shop", "--at=latest"))
+
+
+class UsualTimers(ArchiveTest):
+    shortened_timers = {}
 
     def test_if_new_restores_once(self):
         self.start()

@@ -9,7 +9,7 @@ from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, pintle, run
 
-RETENTION = "--archive-retention=2s"
+RETENTION = "--archive-retention=1s"
 
 
 class Clones(ArchiveTest):
@@ -84,7 +84,7 @@ class Clones(ArchiveTest):
         clone = self.image()
         with self.outage():
             clone.start()
-            time.sleep(16)  # its first three looks
+            time.sleep(3.5)  # its first three looks
         wait_for("the clone to leave", lambda: put(clone, "only in the clone") and (
             len(list(self.archive.glob("*-*"))) > 1 or not all(path.exists() for path in files)))
         self.assertEqual([path for path in files if not path.exists()], [])

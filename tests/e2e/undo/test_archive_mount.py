@@ -5,12 +5,14 @@ import unittest
 from pathlib import Path
 
 from tests.e2e.faults.full_disk import mount_small_disk
-from tests.e2e.undo.archived_cluster import Archived, compact, put
+from tests.e2e.undo.archived_cluster import QUICK_ARCHIVE, Archived, compact, put
+from tests.lib import timers
 from tests.lib.processes import BINARY, main, run, temporary_directory
 
 
 class ArchiveMount(Archived, unittest.TestCase):
     def setUp(self):
+        timers.shorten(self.addCleanup, QUICK_ARCHIVE)
         self.folder = temporary_directory(self.addCleanup)
         self.disk, self.point = (os.path.join(self.folder, name) for name in ("disk", "mount point"))
         for directory in (self.disk, self.point):

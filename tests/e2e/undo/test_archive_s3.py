@@ -7,9 +7,9 @@ import time
 import unittest
 from pathlib import Path
 
-from tests.e2e.undo.archived_cluster import Archived, compact, new_key, pairs, put, run_pintle
+from tests.e2e.undo.archived_cluster import QUICK_ARCHIVE, Archived, compact, new_key, pairs, put, run_pintle
 from tests.e2e.undo.s3_server import SECRET, S3Server, find_weed
-from tests.lib import machines
+from tests.lib import machines, timers
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, temporary_directory
 
@@ -17,6 +17,7 @@ from tests.lib.processes import main, temporary_directory
 class S3(Archived, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        timers.shorten(cls.addClassCleanup, QUICK_ARCHIVE)
         cls.folder = temporary_directory(cls.addClassCleanup)
         cls.server = S3Server(cls.folder, cls.addClassCleanup)
 
@@ -49,8 +50,7 @@ class S3(Archived, unittest.TestCase):
         self.assertEqual(self.wait_archived(put(self.cluster, "key", "6"))["gaps"], [])
 
         # They fill the first page of a listing, and are ignored.
-        hours = {time.strftime("%Y%m%dT%H", time.gmtime(time.time() - age)) for age in (0, 120)}
-        self.assertTrue(self.server.put(*(f"backups/clusters/one/{series}/log/{hour}/.[0-1000]" for hour in hours)))
+        self.assertTrue(self.server.put(f"backups/clusters/one/{series}/log/00000001/.[0-1000]"))
         self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
         expected = pairs(self.cluster)
         self.cluster.members[0].stop(signal.SIGKILL)
@@ -76,7 +76,7 @@ class S3(Archived, unittest.TestCase):
 
     def test_retention_removes_files(self):
         self.cluster = self.new_cluster(1, ["--archive=s3://backups/short?endpoint=http://127.0.0.1:8333",
-                                            "--archive-retention=2s", self.credentials(SECRET)])
+                                            "--archive-retention=1s", self.credentials(SECRET)])
         self.cluster.start()
         oldest = self.wait_archived(put(self.cluster, "key"))["oldest"]
         wait_for("the first base to go", lambda: self.status()["archive"]["oldest"] != oldest)

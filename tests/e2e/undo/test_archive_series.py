@@ -32,7 +32,7 @@ class Series(ArchiveTest):
         return self.wait_archived(put(self.cluster, f"after {moment}"))
 
     def test_an_empty_cluster_with_the_same_settings_neither_mixes_nor_hides_the_lost_one(self):
-        lost = self.start("--archive-retention=2s")["series"]
+        lost = self.start("--archive-retention=1s")["series"]
         put(self.cluster, "precious")
         self.cluster.stop()
         shutil.rmtree(self.cluster.data_dir(0))
@@ -89,7 +89,7 @@ class Series(ArchiveTest):
         self.wait_archived(put(self.cluster, "precious"))
         expected = pairs(self.cluster)
         self.cluster.stop()
-        self.cluster = self.restored(extra=[f"--archive={self.archive}", "--archive-retention=2s"])
+        self.cluster = self.restored(extra=[f"--archive={self.archive}", "--archive-retention=1s"])
         self.outlast_retention()
         self.assertEqual(pairs(self.restored(f"--series={origin}")), expected)
 

@@ -106,6 +106,7 @@ class ThreeClocks(TimesTest):
         self.start_with_clocks(-10, 0, 0)
         time.sleep(1)
         points = self.write()
+        written = time.monotonic()
         time.sleep(1.2)  # more than a harmless step
         self.write()
         self.settle()
@@ -116,9 +117,9 @@ class ThreeClocks(TimesTest):
         self.cluster.members[0].stop()
         self.boot(0)
         self.cluster.wait_ready(0)
-        for _ in range(10):  # its clock passes those times again
+        while time.monotonic() < written + 12:  # its clock passes those times again
             self.write(1)
-            time.sleep(1)
+            time.sleep(0.5)
         self.settle()
         self.assertIn(points[0][1], self.candidates(points[0][0]))
 

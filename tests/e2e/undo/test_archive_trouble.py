@@ -9,8 +9,9 @@ from collections.abc import Callable
 from pathlib import Path
 from unittest import mock
 
-from tests.e2e.undo.archived_cluster import Archived, compact, new_key, put
+from tests.e2e.undo.archived_cluster import QUICK_ARCHIVE, Archived, compact, new_key, put
 from tests.e2e.undo.faulty_s3 import CUT, DROPPED, HANGING, FaultyS3
+from tests.lib import timers
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, pintle, temporary_directory
 
@@ -22,6 +23,7 @@ class Trouble(Archived, unittest.TestCase):
         self.folder = temporary_directory(self.addCleanup)
         kept = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
         self.enterContext(mock.patch.dict(os.environ, kept, clear=True, HOME=self.folder, no_proxy="*"))
+        timers.shorten(self.addCleanup, QUICK_ARCHIVE)
         self.s3 = FaultyS3(self.addCleanup)
         self.credentials = Path(self.folder, "credentials")
         self.credentials.write_text(KEY)
@@ -55,6 +57,7 @@ class Trouble(Archived, unittest.TestCase):
         self.pintle("archive", "verify")
 
     def test_files_in_cold_storage_do_not_stop_the_archive(self) -> None:
+        timers.shorten(self.addCleanup, {"archive.look": 5})  # it waits a part of that for a series that it cannot read
         old = self.start()
         self.cluster.stop()
         self.s3.cold = (old,)
@@ -167,6 +170,7 @@ class Trouble(Archived, unittest.TestCase):
         run_until("the process", Path(self.folder, "started").exists)
         self.credentials.unlink()
         os.mkfifo(self.credentials)
+        timers.shorten(self.addCleanup, {"archive.first_response": 1})
         run_until("a finding", lambda: "still waiting" in json.dumps(self.status()["findings"]))
 
 
