@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "object/model/document/path.h"
 #include "object/model/kinds/cells.h"
+#include "object/storage_key.h"
 #include "object/times.h"
 
 namespace pintle::model {
@@ -58,7 +59,7 @@ Resource PlainRow(std::string group, const std::string& package, std::string kin
   row.singular = absl::AsciiStrToLower(kind);
   row.definition = package + "." + kind;
   row.kind = std::move(kind);
-  row.storage_prefix = "/registry/" + plural;
+  row.storage_prefix = std::string(kDefaultKeyRoot).append(StoredResourceOf(plural));
   row.plural = std::move(plural);
   row.verbs = AllVerbs();
   row.columns = NameAndAgeColumns();

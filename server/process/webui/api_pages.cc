@@ -142,8 +142,8 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
   constexpr std::string_view kName = "name=";
   constexpr size_t kMaxNameBytes = 253;
   request.path.erase(0, kSearchPath.size());
-  std::optional<CollectionKeys> keys = KeysOfCollection(request.path);
-  if (!keys) return AnswerText(*exchange, 404, "This collection cannot be searched.\n");
+  std::optional<std::string> prefix = KeyPrefixOfCollection(request.path);
+  if (!prefix) return AnswerText(*exchange, 404, "This collection cannot be searched.\n");
   std::string text;
   if (!request.query.starts_with(kName) ||
       !net::PercentDecode(request.query.substr(kName.size()), /*plus_is_space=*/true, text) ||
@@ -152,16 +152,16 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
   }
   LendCredentials(request);
   request.query = "limit=1&resourceVersion=0";  // needs no quorum
-  ReadForPage(
-      std::move(request),
-      std::make_shared<Answer>(
-          exchange->executor(), [this, exchange, keys = *std::move(keys), text = std::move(text)](
-                                    int status, net::Headers headers, std::string body) {
-            if (status != 200) {
-              return exchange->Respond(status, std::move(headers), std::move(body));
-            }
-            SearchNames(overview_.member(), keys, text, exchange);
-          }));
+  ReadForPage(std::move(request),
+              std::make_shared<Answer>(
+                  exchange->executor(),
+                  [this, exchange, prefix = *std::move(prefix), text = std::move(text)](
+                      int status, net::Headers headers, std::string body) {
+                    if (status != 200) {
+                      return exchange->Respond(status, std::move(headers), std::move(body));
+                    }
+                    SearchNames(overview_.member(), prefix, text, exchange);
+                  }));
 }
 
 void ApiPages::AnswerFileToUser(net::HttpRequest request, const ExchangePtr& exchange) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "object/storage_key.h"
 
 namespace pintle::server::webui {
 namespace {
@@ -13,21 +14,20 @@ struct ShownResource {
   std::string_view api;
   std::string_view plural;
   bool namespaced;
-  std::string_view key_prefix;  // kube-apiserver's
 };
 
 constexpr auto kShownResources = std::to_array<ShownResource>({
-    {"/api/v1/", "namespaces", false, "/registry/namespaces/"},
-    {"/api/v1/", "nodes", false, "/registry/minions/"},
-    {"/api/v1/", "events", true, "/registry/events/"},
-    {"/api/v1/", "pods", true, "/registry/pods/"},
-    {"/api/v1/", "services", true, "/registry/services/specs/"},
-    {"/apis/apps/v1/", "daemonsets", true, "/registry/daemonsets/"},
-    {"/apis/apps/v1/", "deployments", true, "/registry/deployments/"},
-    {"/apis/apps/v1/", "replicasets", true, "/registry/replicasets/"},
-    {"/apis/apps/v1/", "statefulsets", true, "/registry/statefulsets/"},
-    {"/apis/batch/v1/", "jobs", true, "/registry/jobs/"},
-    {"/apis/discovery.k8s.io/v1/", "endpointslices", true, "/registry/endpointslices/"},
+    {"/api/v1/", "namespaces", false},
+    {"/api/v1/", "nodes", false},
+    {"/api/v1/", "events", true},
+    {"/api/v1/", "pods", true},
+    {"/api/v1/", "services", true},
+    {"/apis/apps/v1/", "daemonsets", true},
+    {"/apis/apps/v1/", "deployments", true},
+    {"/apis/apps/v1/", "replicasets", true},
+    {"/apis/apps/v1/", "statefulsets", true},
+    {"/apis/batch/v1/", "jobs", true},
+    {"/apis/discovery.k8s.io/v1/", "endpointslices", true},
 });
 
 struct ShownPath {
@@ -85,13 +85,13 @@ bool AsksForStream(std::string_view query) {
   });
 }
 
-std::optional<CollectionKeys> KeysOfCollection(std::string_view path) {
+std::optional<std::string> KeyPrefixOfCollection(std::string_view path) {
   const std::optional<ShownPath> parsed = ParseShownPath(path);
   if (!parsed || !parsed->rest.empty()) return std::nullopt;
-  const std::string prefix(parsed->resource->key_prefix);
-  return CollectionKeys{
-      .resource_prefix = prefix,
-      .prefix = parsed->name_space.empty() ? prefix : prefix + parsed->name_space + "/"};
+  return StorageKey{.root = kDefaultKeyRoot,
+                    .resource = StoredResourceOf(parsed->resource->plural),
+                    .name_space = parsed->name_space}
+      .Join();
 }
 
 }  // namespace pintle::server::webui

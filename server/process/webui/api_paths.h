@@ -14,11 +14,7 @@ bool IsShownByPage(std::string_view path);
 // A watch, or a log that is followed. The web UI asks for neither.
 bool AsksForStream(std::string_view query);
 
-// The keys behind such a list.
-struct CollectionKeys {
-  std::string resource_prefix;  // "/registry/pods/"; followed by "NAMESPACE/NAME" or "NAME"
-  std::string prefix;           // the same, or "/registry/pods/default/"
-};
-std::optional<CollectionKeys> KeysOfCollection(std::string_view path);
+// Of the keys behind such a list: "/registry/pods/", or "/registry/pods/default/".
+std::optional<std::string> KeyPrefixOfCollection(std::string_view path);
 
 }  // namespace pintle::server::webui

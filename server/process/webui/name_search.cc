@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "object/storage_key.h"
 #include "server/process/webui/page_answers.h"
 
 namespace pintle::server::webui {
@@ -12,10 +13,10 @@ namespace {
 
 class NameSearch : public std::enable_shared_from_this<NameSearch> {
  public:
-  NameSearch(const replica::LocalMember& member, CollectionKeys keys, std::string text,
+  NameSearch(const replica::LocalMember& member, std::string prefix, std::string text,
              std::shared_ptr<net::HttpExchange> exchange)
       : member_(member),
-        keys_(std::move(keys)),
+        prefix_(std::move(prefix)),
         text_(std::move(text)),
         exchange_(std::move(exchange)) {}
 
@@ -23,7 +24,7 @@ class NameSearch : public std::enable_shared_from_this<NameSearch> {
     exchange_->OnClose([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->closed_ = true;
     });
-    SearchFrom(keys_.prefix);
+    SearchFrom(prefix_);
   }
 
  private:
@@ -36,25 +37,22 @@ class NameSearch : public std::enable_shared_from_this<NameSearch> {
     std::string next;
     member_.view()->VisitSizes(from, /*since=*/0, [&](const kv::KeySize& size) {
       const std::string_view key = size.key;
-      if (!key.starts_with(keys_.prefix)) return false;
+      if (!key.starts_with(prefix_)) return false;
       if (budget-- == 0) {
         next = key;
         return false;
       }
-      if (size.live) Match(key.substr(keys_.resource_prefix.size()));
+      if (size.live) Match(key);
       return true;
     });
     if (next.empty()) return Respond();
     exchange_->executor().Post([self = shared_from_this(), next] { self->SearchFrom(next); });
   }
 
-  // `path`: "NAMESPACE/NAME" or "NAME".
-  void Match(std::string_view path) {
-    const size_t slash = path.find('/');
-    const bool namespaced = slash != std::string_view::npos;
-    const std::string_view name = namespaced ? path.substr(slash + 1) : path;
-    if (name.find(text_) == std::string_view::npos || ++total_ > kMaxSearchResults) return;
-    items_.push_back({{"namespace", path.substr(0, namespaced ? slash : 0)}, {"name", name}});
+  void Match(std::string_view key) {
+    const std::optional<StorageKey> object = ParseStorageKey(kDefaultKeyRoot, key);
+    if (!object || object->name.find(text_) == key.npos || ++total_ > kMaxSearchResults) return;
+    items_.push_back({{"namespace", object->name_space}, {"name", object->name}});
   }
 
   void Respond() {
@@ -64,7 +62,7 @@ class NameSearch : public std::enable_shared_from_this<NameSearch> {
   }
 
   const replica::LocalMember& member_;
-  const CollectionKeys keys_;
+  const std::string prefix_;
   const std::string text_;
   const std::shared_ptr<net::HttpExchange> exchange_;
   nlohmann::json items_ = nlohmann::json::array();
@@ -74,9 +72,9 @@ class NameSearch : public std::enable_shared_from_this<NameSearch> {
 
 }  // namespace
 
-void SearchNames(const replica::LocalMember& member, CollectionKeys keys, std::string text,
+void SearchNames(const replica::LocalMember& member, std::string prefix, std::string text,
                  std::shared_ptr<net::HttpExchange> exchange) {
-  std::make_shared<NameSearch>(member, std::move(keys), std::move(text), std::move(exchange))
+  std::make_shared<NameSearch>(member, std::move(prefix), std::move(text), std::move(exchange))
       ->Start();
 }
 

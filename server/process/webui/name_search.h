@@ -10,7 +10,6 @@
 #include <string>
 
 #include "net/http/http.h"
-#include "server/process/webui/api_paths.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::webui {
@@ -19,7 +18,7 @@ inline constexpr size_t kMaxSearchResults = 50;
 inline constexpr int kSearchKeysPerSlice = 10000;
 
 // Responds with {"total": 120, "items": [{"namespace": "default", "name": "web"}, …]}.
-void SearchNames(const replica::LocalMember& member, CollectionKeys keys, std::string text,
+void SearchNames(const replica::LocalMember& member, std::string prefix, std::string text,
                  std::shared_ptr<net::HttpExchange> exchange);
 
 }  // namespace pintle::server::webui

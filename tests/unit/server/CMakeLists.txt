@@ -15,7 +15,7 @@ pintle_test(server_tests SOURCES apiserver_flags_test.cc config_test.cc controll
   DEPS pintle_server nlohmann_json::nlohmann_json spdlog::spdlog)
 pintle_test(metrics_test SOURCES metrics_test.cc
   DEPS pintle_etcd)
-pintle_test(page_test SOURCES cluster_sign_ins_test.cc page_test.cc
+pintle_test(webui_test SOURCES cluster_sign_ins_test.cc webui_test.cc
   DEPS pintle_server)
 pintle_test(activity_test THREADED activity_test.cc
   DEPS pintle_etcd)

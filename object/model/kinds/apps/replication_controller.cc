@@ -45,7 +45,6 @@ Resource ReplicationControllerRow() {
   row.short_names = {"rc"};
   row.categories = {"all"};
   row.subresources = {ScaleSubresource()};
-  row.storage_prefix = "/registry/controllers";
   row.has_generation = true;
   row.orphans_dependents = true;
   row.unobeyed = "Pintle stores ReplicationControllers, but its controllers do not run them";

@@ -62,7 +62,6 @@ std::vector<Json> EndpointsCells(const Json& object) {
 Resource EndpointsRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "Endpoints", "endpoints");
   row.short_names = {"ep"};
-  row.storage_prefix = "/registry/services/endpoints";
   row.create_on_update = true;
   row.deprecation = "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice";
   row.validate = ValidateEndpoints;

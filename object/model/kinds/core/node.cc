@@ -224,7 +224,6 @@ Resource NodeRow() {
   row.short_names = {"no"};
   row.namespaced = false;
   row.subresources = {ProxySubresource("NodeProxyOptions"), StatusSubresource()};
-  row.storage_prefix = "/registry/minions";
   row.has_status = true;
   row.set_defaults = SetNodeDefaults;
   row.prepare_for_create = [](Json& node, absl::Time) { DropKubeletConfig(node, {}); };

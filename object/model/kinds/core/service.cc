@@ -87,7 +87,6 @@ Resource ServiceRow() {
   row.short_names = {"svc"};
   row.categories = {"all"};
   row.subresources = {ProxySubresource("ServiceProxyOptions"), StatusSubresource()};
-  row.storage_prefix = "/registry/services/specs";
   row.name_rule = NameRule::kDns1123Label;
   row.has_status = true;
   row.create_on_update = true;

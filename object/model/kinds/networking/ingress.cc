@@ -143,7 +143,6 @@ constexpr const char* kNoTraffic =
 
 Resource IngressRow() {
   Resource row = PlainRow("networking.k8s.io", "io.k8s.api.networking.v1", "Ingress", "ingresses");
-  row.storage_prefix = "/registry/ingress";
   row.short_names = {"ing"};
   row.has_generation = true;
   row.unobeyed = kNoTraffic;

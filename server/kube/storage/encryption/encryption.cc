@@ -7,12 +7,11 @@
 #include <utility>
 
 #include "object/model/kinds/resource.h"
+#include "object/storage_key.h"
 #include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {
-
-constexpr std::string_view kRegistry = "/registry/";
 
 // What lies under "/registry/pods", by that name; of kinds with several groups the one that is
 // stored.
@@ -41,16 +40,11 @@ std::array<GroupResource, 3> RulesOfKind(const GroupResource& kind) {
 }  // namespace
 
 std::string_view ResourcePrefixOf(std::string_view key) {
-  if (!key.starts_with(kRegistry)) return {};
-  const size_t first_end = key.find('/', kRegistry.size());
-  if (first_end == std::string_view::npos) return {};
-  const Places& places = BuiltInPlaces();
-  if (places.contains(key.substr(0, first_end))) return key.substr(0, first_end + 1);
-  const size_t second_end = key.find('/', first_end + 1);
-  if (second_end == std::string_view::npos) return {};
-  const bool is_custom = Contains(key.substr(0, first_end), ".");
-  return is_custom || places.contains(key.substr(0, second_end)) ? key.substr(0, second_end + 1)
-                                                                 : "";
+  if (!key.starts_with(kDefaultKeyRoot)) return {};
+  const std::string_view resource = ResourceOfKeyPath(key.substr(kDefaultKeyRoot.size()));
+  const std::string_view place = key.substr(0, kDefaultKeyRoot.size() + resource.size());
+  const bool is_custom = Contains(FirstKeySegment(resource), ".");
+  return is_custom || BuiltInPlaces().contains(place) ? key.substr(0, place.size() + 1) : "";
 }
 
 GroupResource ResourceAt(std::string_view key) {
@@ -59,7 +53,7 @@ GroupResource ResourceAt(std::string_view key) {
   place.remove_suffix(1);
   if (const auto found = BuiltInPlaces().find(place); found != BuiltInPlaces().end())
     return found->second;
-  place.remove_prefix(kRegistry.size());
+  place.remove_prefix(kDefaultKeyRoot.size());
   const size_t slash = place.find('/');
   return {std::string(place.substr(0, slash)), std::string(place.substr(slash + 1))};
 }

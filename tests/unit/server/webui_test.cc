@@ -116,10 +116,10 @@ TEST(PageTest, ACookieReadsWhatThePageShowsAndNothingElse) {
 }
 
 TEST(PageTest, SearchStaysInTheNamespaceOfItsPath) {
-  EXPECT_EQ(KeysOfCollection("/api/v1/namespaces/dev/pods")->prefix, "/registry/pods/dev/");
-  EXPECT_EQ(KeysOfCollection("/api/v1/pods")->prefix, "/registry/pods/");
-  EXPECT_FALSE(KeysOfCollection("/api/v1/namespaces/dev/pods/web"));
-  EXPECT_FALSE(KeysOfCollection("/api/v1/secrets"));
+  EXPECT_EQ(KeyPrefixOfCollection("/api/v1/namespaces/dev/pods"), "/registry/pods/dev/");
+  EXPECT_EQ(KeyPrefixOfCollection("/api/v1/pods"), "/registry/pods/");
+  EXPECT_FALSE(KeyPrefixOfCollection("/api/v1/namespaces/dev/pods/web"));
+  EXPECT_FALSE(KeyPrefixOfCollection("/api/v1/secrets"));
 }
 
 constexpr std::array kTestEdges = {0.001, 0.002, 0.004};
