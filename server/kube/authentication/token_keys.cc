@@ -56,11 +56,15 @@ Result<Record> ReadRecordAt(const StoreView& view, const std::string& name,
                 crypto::Unseal(sealing_key, name, pair.value)};
 }
 
+std::string OwnRecordName(const std::string& sealing_key) {
+  return StrCat(kFirstRecord, "-",
+                absl::BytesToHexString(crypto::Sha256(sealing_key).substr(0, 8)));
+}
+
 // A cluster's first sealing key uses the name that earlier releases know. Later ones get records of
 // their own, so that the holder of an old keyring never learns a new signing key.
 Result<Record> ReadRecord(const StoreView& view, const std::string& sealing_key) {
-  const std::string id = absl::BytesToHexString(crypto::Sha256(sealing_key).substr(0, 8));
-  KUBE_ASSIGN_OR_RETURN(Record own, ReadRecordAt(view, StrCat(kFirstRecord, "-", id), sealing_key));
+  KUBE_ASSIGN_OR_RETURN(Record own, ReadRecordAt(view, OwnRecordName(sealing_key), sealing_key));
   if (own.mod_revision != 0) return own;
   KUBE_ASSIGN_OR_RETURN(Record first, ReadRecordAt(view, kFirstRecord, sealing_key));
   if (first.mod_revision == 0 || first.text) return first;
@@ -175,13 +179,31 @@ Result<int64_t> TokenKeys::RotationRevision(const StoreView& view) const {
   return oldest;
 }
 
-Result<WritePlan> TokenKeys::PlanRecordOfRotation(const StoreView& view, absl::Time now) {
-  if (sealing_keys_.empty()) return WritePlan();
-  KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_keys_.front()));
-  const bool has_begun = sealing_keys_.size() > 1 || record.name != kFirstRecord;
-  if (record.mod_revision != 0 || !has_begun) return WritePlan();
+bool TokenKeys::LacksRecordOfRotation(const StoreView& view) {
+  if (sealing_keys_.empty()) return false;
+  const std::pair mod_revisions(ModRevisionOfKey(view, OwnRecordName(sealing_keys_.front())),
+                                ModRevisionOfKey(view, kFirstRecord));
+  {
+    const std::lock_guard lock(mutex_);
+    if (settled_mod_revisions_ == mod_revisions) return false;
+  }
+  const Result<Record> record = ReadRecord(view, sealing_keys_.front());
+  if (!record.ok()) return false;  // the next call reads it again
+  const bool has_begun = sealing_keys_.size() > 1 || record->name != kFirstRecord;
+  if (has_begun && record->mod_revision == 0) return true;
   const std::lock_guard lock(mutex_);
-  if (first_key_.empty()) first_key_ = crypto::NewRsaKey();
+  settled_mod_revisions_ = mod_revisions;
+  return false;
+}
+
+void TokenKeys::GenerateFirstKey() {
+  std::call_once(first_key_once_, [this] { first_key_ = crypto::NewRsaKey(); });
+  has_first_key_.store(true, std::memory_order_release);
+}
+
+Result<WritePlan> TokenKeys::PlanRecordOfRotation(const StoreView& view, absl::Time now) {
+  if (!has_first_key() || !LacksRecordOfRotation(view)) return WritePlan();
+  KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_keys_.front()));
   return PlanRecord(record, sealing_keys_.front(), Json::array(), {now, first_key_});
 }
 

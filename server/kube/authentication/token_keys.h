@@ -8,10 +8,13 @@
 // Owner: ServiceAccountTokens. Threads: any.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -45,8 +48,13 @@ class TokenKeys {
   bool WantsRenewal(absl::Time now);
   // The revision at which the last finished rotation switched to the new keys; 0 without one.
   Result<int64_t> RotationRevision(const StoreView& view) const;
-  // Once a rotation has begun, creates the current sealing key's record, since its revision dates
-  // the switch. Otherwise nothing. The first such call generates a key, which can take a second.
+  // Whether a rotation has begun, and the current sealing key has no record yet. It needs one,
+  // since that record's revision dates the switch. Unseals nothing while the records are unchanged.
+  bool LacksRecordOfRotation(const StoreView& view);
+  // Makes the key for that record, once. It can take a second, so it belongs on a worker.
+  void GenerateFirstKey();
+  bool has_first_key() const { return has_first_key_.load(std::memory_order_acquire); }
+  // Creates that record. Nothing if it is not lacking, or before GenerateFirstKey.
   Result<WritePlan> PlanRecordOfRotation(const StoreView& view, absl::Time now);
   // Adds a key to those in the store, and drops what no token can need any more.
   Result<WritePlan> PlanRenewal(const StoreView& view, absl::Time now) const;
@@ -64,8 +72,14 @@ class TokenKeys {
   const bool are_generated_;      // false: the records only date the keyring's rotations
   const absl::Duration longest_;  // that a token lives
   Store& store_;
-  std::mutex mutex_;       // guards the rest
-  std::string first_key_;  // for PlanRecordOfRotation, which is repeated until its write succeeds
+  // PlanRecordOfRotation is repeated until its write succeeds, always with this key.
+  std::string first_key_;
+  std::once_flag first_key_once_;
+  std::atomic<bool> has_first_key_ = false;
+
+  std::mutex mutex_;  // guards the rest
+  // Of the current sealing key's two possible records, when it last lacked none.
+  std::optional<std::pair<int64_t, int64_t>> settled_mod_revisions_;
   std::shared_ptr<const TokenKeySet> keys_ = std::make_shared<const TokenKeySet>();
   std::vector<int64_t> mod_revisions_;  // of the records that `keys_` were read from
   absl::Time newest_ = absl::InfinitePast();

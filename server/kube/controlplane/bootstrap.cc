@@ -167,10 +167,8 @@ std::vector<StoreTxn> Bootstrap::Plan(const StoreView& view, const CasPtr& cas) 
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
   if (!is_published()) txns.push_back(PlanChangedCas(face_, *cas, view));
   txns.push_back(compactor_.PlanMarker(view));
-  if (face_.tokens != nullptr) {
-    Result<WritePlan> record = face_.tokens->keys().PlanRecordOfRotation(view, face_.options.now());
-    if (record.ok()) txns.push_back(std::move(record->txn));
-  }
+  Result<WritePlan> record = face_.tokens->keys().PlanRecordOfRotation(view, face_.options.now());
+  if (record.ok()) txns.push_back(std::move(record->txn));
   for (StoreTxn& txn : flow_.Plan(view)) txns.push_back(std::move(txn));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
   std::erase_if(txns, [](const StoreTxn& txn) { return txn.empty(); });
@@ -185,10 +183,25 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
       }));
 }
 
+// The executor also serves connections, which must not wait while an RSA key is generated.
+void Bootstrap::MakeWithFirstKey(net::Executor& executor, int rounds, Finished next) {
+  auto resume = ResumeOn(executor, [this, &executor, rounds, next = std::move(next)](Done) mutable {
+    Make(executor, rounds, std::move(next));
+  });
+  net::Executor* const worker = face_.NextWorker(/*is_for_heavy_user=*/false);
+  (worker != nullptr ? *worker : executor).Post([this, resume = std::move(resume)]() mutable {
+    face_.tokens->keys().GenerateFirstKey();
+    resume(Done{});
+  });
+}
+
 void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds,
                               Finished next) {
   if (face_.store.IsForeign()) return next(ServiceUnavailable(kForeignStoreMessage));
   if (face_.store.LeavesUpkeep(view)) return next(Done{});
+  if (TokenKeys& keys = face_.tokens->keys();
+      !keys.has_first_key() && keys.LacksRecordOfRotation(view))
+    return MakeWithFirstKey(executor, rounds, std::move(next));
   const CasPtr planned = cas();
   const bool can_compare = CanReadPublishedCas(view);
   std::vector<StoreTxn> txns = Plan(view, planned);

@@ -47,6 +47,7 @@ class Bootstrap {
   std::vector<StoreTxn> Plan(const StoreView& view, const CasPtr& cas);
   // Makes what is missing, as often as it takes to make what needs something that was missing too.
   void Make(net::Executor& executor, int rounds, Finished next);
+  void MakeWithFirstKey(net::Executor& executor, int rounds, Finished next);
   void PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds, Finished next);
 
   FaceContext& face_;

@@ -19,12 +19,6 @@ constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
 // Pintle's only keys outside /registry/ (server/process/keyring/join_token.h).
 constexpr char kJoinTokenKeys[] = "/pintle/join-tokens/";
 
-// 0 if the key is missing. Reads no value, so that a damaged one does not stop compaction.
-int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
-  const auto found = ReadPairs(view, {.range = {key, ""}, .keys_only = true});
-  return found.ok() && !found->pairs.empty() ? found->pairs.front().mod_revision : 0;
-}
-
 // Whether any key is outside `prefixes`, which are sorted and end with a slash, and is not
 // kCompactRevKey. A failed read counts as one.
 bool HasKeysOutside(const StoreView& view, std::initializer_list<std::string> prefixes) {

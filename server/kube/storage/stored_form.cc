@@ -179,6 +179,11 @@ Result<StoredPair> ReadPair(const StoreView& view, std::string key) {
   return ParsePair(std::move(found->kvs.front()));
 }
 
+int64_t ModRevisionOfKey(const StoreView& view, std::string key) {
+  const auto found = ReadPairs(view, {.range = {std::move(key), ""}, .keys_only = true});
+  return found.ok() && !found->pairs.empty() ? found->pairs.front().mod_revision : 0;
+}
+
 Result<PairPage> ReadPairs(const StoreView& view, const kv::RangeRequest& request) {
   absl::StatusOr<kv::RangeResult> found = view.Range(request);
   if (!found.ok()) return FromMember(found.status(), false);

@@ -85,6 +85,8 @@ struct PairPage {
   int64_t count = 0;
 };
 Result<PairPage> ReadPairs(const StoreView& view, const kv::RangeRequest& request);
+// 0 if the key is missing. It reads no value, so it also works if that is damaged.
+int64_t ModRevisionOfKey(const StoreView& view, std::string key);
 
 // One object of a view.
 struct Stored {

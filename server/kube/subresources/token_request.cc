@@ -182,7 +182,6 @@ class TokenOperation final : public PostedOperation {
   }
 
   void Respond(const CallPtr& call, WritePlan plan) override {
-    if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
     auto send = [call, request = std::move(plan.object)]() mutable {
       SendToken(call, std::move(request));
     };
