@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/io/few_per_second.h"
+#include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/access.h"
@@ -123,12 +124,6 @@ void AwaitDefaultRoles(const PassPtr& pass) {
                        DecideNow(face, pass->call->attributes).allowed ||
                        IsProbeOfUnclaimedStore(*pass->call);
   is_sure ? Continue(pass) : AwaitBootstrap(pass, Wait::kFilter);
-}
-
-// What the role system:public-info-viewer shows to everybody, once it exists.
-bool IsPublicInfo(std::string_view path) {
-  return path == "/healthz" || path == "/livez" || path == "/readyz" || path == "/version" ||
-         path == "/version/";
 }
 
 void TakeDecision(const PassPtr& pass, const Result<Decision>& decision) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/policy_rule.h"
 
@@ -140,6 +142,17 @@ const std::vector<PolicyObject>& DefaultPolicy() {
   static const std::vector<PolicyObject>& policy =
       *new std::vector<PolicyObject>(PolicyReader().Read(kDefaultPolicyText));
   return policy;
+}
+
+bool IsPublicInfo(std::string_view path) {
+  static const std::vector<std::string>& paths = *new std::vector<std::string>([] {
+    const auto role = std::ranges::find_if(DefaultPolicy(), [](const PolicyObject& each) {
+      return Name(each.object) == "system:public-info-viewer" && each.object.contains("rules");
+    });
+    PINTLE_CHECK(role != DefaultPolicy().end());
+    return StringsOf(At(At(role->object, {"rules"})[0], {"nonResourceURLs"}));
+  }());
+  return std::ranges::count(paths, path) > 0;
 }
 
 }  // namespace pintle::server::kube

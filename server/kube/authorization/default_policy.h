@@ -29,6 +29,8 @@ struct PolicyObject {
   Json object;  // with defaults
 };
 const std::vector<PolicyObject>& DefaultPolicy();
+// Whether its role system:public-info-viewer shows the path to everybody.
+bool IsPublicInfo(std::string_view path);
 
 extern const std::string_view kDefaultPolicyText;  // default_policy_text.cc
 

@@ -94,7 +94,7 @@ absl::StatusOr<CommandLine> Split(const std::vector<std::string>& arguments) {
     const Flag* flag = FindFlag(name);
     const bool own_switch = name == "h" || name == "help" || name == "version";
     if (flag == nullptr && !own_switch && name != "config-file") {
-      const Flag* meant = NearestFlag(name);
+      const Flag* meant = MisspeltFlag(name);
       return base::WithAdvice(
           Unusable(absl::StrCat("flag provided but not defined: -", name)),
           meant == nullptr ? "" : absl::StrCat("did you mean --", std::string(meant->name), "?"));
@@ -164,7 +164,7 @@ absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings
   if (name.ends_with("_PORT") || absl::StrContains(name, "_PORT_") ||
       name.ends_with("_SERVICE_HOST"))
     return absl::OkStatus();
-  const Flag* meant = NearestFlag(FlagNameOfVariable(name));
+  const Flag* meant = MisspeltFlag(FlagNameOfVariable(name));
   const bool means_own = (meant != nullptr && IsOwnFlag(*meant)) ||
                          name.starts_with("ETCD_KEYRING") || name.starts_with("ETCD_ARCHIVE");
   if (!means_own && (!has_own_settings || (meant == nullptr && !IsNearOwnFlag(name))))

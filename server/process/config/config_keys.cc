@@ -64,6 +64,10 @@ const Flag& FlagNearestTo(std::string_view name) {
   return *FindFlag(NearestKey(name, names));
 }
 
+const Flag* MisspeltFlag(std::string_view name) {
+  return FindFlag(NearestName(name, {FlagNearestTo(name).name}));
+}
+
 bool IsNearOwnFlag(std::string_view name) {
   const std::vector<std::string> words = WordsOfKey(name);
   if (words.empty()) return false;

@@ -12,7 +12,10 @@ namespace pintle::server {
 
 bool IsOwnFlag(const Flag& flag);  // etcd has none of that name
 
+// However far it is.
 const Flag& FlagNearestTo(std::string_view name);
+// The same flag if `name` is only a typo away from it as it is written; otherwise null.
+const Flag* MisspeltFlag(std::string_view name);
 
 // It misspells one of Pintle's own flags, or has a word that only those have: "encryption-config",
 // "s3-archive". Case and separators do not count, nor does a missing "api-": kube-apiserver's names

@@ -95,12 +95,6 @@ std::string_view NearestName(std::string_view name, const std::vector<std::strin
   return nearest;
 }
 
-const Flag* NearestFlag(std::string_view name) {
-  std::vector<std::string_view> names;
-  for (const Flag& flag : Flags()) names.push_back(flag.name);
-  return FindFlag(NearestName(name, names));
-}
-
 absl::Status SetApiServerFlag(Config& config, const Flag& flag, std::string_view value,
                               std::string_view spelled) {
   return RunSetter(config, flag, value, std::string(spelled), /*is_upstreams=*/true);

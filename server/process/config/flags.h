@@ -38,9 +38,7 @@ const std::vector<Flag>& Flags();
 // By any of its spellings; null: there is none.
 const Flag* FindFlag(std::string_view name);
 
-// The one that a misspelt name was meant to be; null: none is near.
-const Flag* NearestFlag(std::string_view name);
-// The same among `names`; empty: none is near.
+// The one of `names` that a misspelt name was meant to be; empty: none is near.
 std::string_view NearestName(std::string_view name, const std::vector<std::string_view>& names);
 
 // Sets it, or says why not. `spelled`: how the user wrote it, for the message.

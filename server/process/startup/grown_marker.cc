@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <string_view>
 
 #include "absl/strings/str_format.h"
@@ -28,7 +27,7 @@ std::vector<std::string> GrownMarkerPaths(const Config& config) {
       absl::StrSplit(listed == nullptr ? "" : listed, ':', absl::SkipEmpty());
   // Under kubeadm, this is the container's only other volume.
   if (const std::string& key = config.peer_tls.key_file; !key.empty())
-    directories.push_back(std::filesystem::path(storage::AbsolutePath(key)).parent_path());
+    directories.push_back(storage::ParentOf(storage::AbsolutePath(key)));
   for (const std::string& directory : directories) {
     // Several members may share the directory.
     if (!(storage::AbsolutePath(directory) + "/").starts_with(data_dir + "/"))

@@ -17,8 +17,7 @@ std::vector<Webhook> WebhooksOf(const Json& configuration) {
     hook.configuration = StringAt(configuration, {"metadata", "name"});
     hook.callee = Callee::Of(At(each, {"clientConfig"}));
     hook.timeout = absl::Seconds(IntAt(each, {"timeoutSeconds"}, 10));
-    hook.is_required = StringAt(each, {"failurePolicy"}) != "Ignore";
-    hook.callee.is_optional = !hook.is_required;
+    hook.callee.is_optional = StringAt(each, {"failurePolicy"}) == "Ignore";
     hook.again = StringAt(each, {"reinvocationPolicy"}) == "IfNeeded";
     hook.matcher = WriteMatcher::OfWebhook(each);
     hook.review_version = PreferredReviewVersion(At(each, {"admissionReviewVersions"}));

@@ -19,8 +19,7 @@ struct Webhook {
   std::string configuration;  // its name
   Callee callee;
   absl::Duration timeout;
-  bool is_required = true;  // failurePolicy: Fail
-  bool again = false;       // reinvocationPolicy: IfNeeded
+  bool again = false;  // reinvocationPolicy: IfNeeded
   WriteMatcher matcher;
   std::vector<AdmissionExpression> conditions;  // matchConditions
   std::string review_version = "v1";

@@ -59,7 +59,7 @@ Result<std::optional<Invocation>> InvocationOf(const Call& call, const Webhook& 
     const cel::Value holds =
         ExpressionInput(request, *objects, attributes, no_params, no_variables, budget)
             .AllHold(hook.conditions);
-    if (holds.is_error() && hook.is_required)
+    if (holds.is_error() && !hook.callee.is_optional)
       return Forbidden(*request.context.info.resource, request.name(), holds.text());
     // The error itself may quote the object.
     if (holds.is_error()) call.measured->NoteSkipped(hook.name, "its matchConditions failed");
@@ -103,7 +103,7 @@ Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr
     why = std::get<BrokenAnswer>(verdict).why;
   }
   failed = true;
-  if (!hook.is_required) return Json();
+  if (hook.callee.is_optional) return Json();
   return FailedToCall(hook, why);
 }
 
