@@ -8,7 +8,7 @@ from tests.lib import etcd, member, pki
 from tests.lib.api import CORE, Api, has_condition
 from tests.lib.deadline import wait_for
 from tests.lib.metrics import scrape
-from tests.lib.processes import KUBECTL, Process, pintle, run, temporary_directory
+from tests.lib.processes import KUBECTL, STORE_ONLY, Process, pintle, run, temporary_directory
 
 
 class Cluster(deploy.Cluster):
@@ -75,6 +75,10 @@ class Cluster(deploy.Cluster):
 
 class EtcdCluster(Cluster):
     """Used only as etcd. Its store stays empty: the first request to the API, even for /readyz, starts the API's writes."""
+
+    def member_arguments(self, i):
+        program, *flags = super().member_arguments(i)
+        return [STORE_ONLY, *(flag for flag in flags if not flag.startswith("--api-"))] if STORE_ONLY else [program, *flags]
 
     def wait_ready(self, i):
         member.wait_ready(self.members[i], self.client_url(i), None, self.tls(), self.data_dir(i))

@@ -6,7 +6,7 @@ import os
 from tests.lib import etcd, http1
 from tests.lib.api import Api
 from tests.lib.deadline import wait_for
-from tests.lib.processes import BINARY, Process, free_ports
+from tests.lib.processes import MEMBER, Process, free_ports
 
 
 def is_ready(client_url=None, api_url=None, tls=None, data_dir=None, api_token=None):
@@ -56,17 +56,17 @@ class Member:
         self.api_url = f"http://127.0.0.1:{self.api_port}" if api else None
         self.gateway = etcd.Gateway(self.client_url, tls)
         self.api = Api(self.api_url) if api else None
-        self.program = BINARY
+        self.program = MEMBER
         self.process = Process(name, directory, [])
 
-    def command(self, *flags, program=BINARY, initial_cluster=None):
+    def command(self, *flags, program=MEMBER, initial_cluster=None):
         """`flags` replace the defaults of the same name."""
         defaults = member_flags(self.name, self.data_dir, self.client_url, self.peer_url, initial_cluster)
         defaults += [f"--api-listen-url={self.api_url}"] if self.api_url else []
         given = {flag.partition("=")[0] for flag in flags}
         return [program, *(flag for flag in defaults if flag.partition("=")[0] not in given), *flags]
 
-    def start(self, *flags, program=BINARY, initial_cluster=None, wrapper=(), env=None, wait=True):
+    def start(self, *flags, program=MEMBER, initial_cluster=None, wrapper=(), env=None, wait=True):
         self.program = program
         self.process.arguments = [*wrapper, *self.command(*flags, program=program, initial_cluster=initial_cluster)]
         self.process.start(env)
@@ -75,7 +75,7 @@ class Member:
         return self
 
     def wait_ready(self):
-        wait_ready(self.process, self.client_url, self.api_url, self.tls, self.data_dir if self.program == BINARY else None)
+        wait_ready(self.process, self.client_url, self.api_url, self.tls, self.data_dir if self.program == MEMBER else None)
 
     def stop(self, *signal_number):
         return self.process.stop(*signal_number)

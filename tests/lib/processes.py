@@ -14,10 +14,14 @@ import cluster as deploy
 from cluster import BINARY, KUBECTL, ROOT, free_ports
 from tests.lib.deadline import DEADLINE, wait_for
 
-__all__ = ["BINARY", "BUILD", "KUBECTL", "ROOT", "Process", "fetch_conda", "fetch_etcd", "free_ports", "main", "pintle", "run",
-           "temporary_directory"]
+__all__ = ["BINARY", "BUILD", "KUBECTL", "MEMBER", "ROOT", "STORE_ONLY", "Process", "fetch_conda", "fetch_etcd", "free_ports",
+           "main", "needs_api", "pintle", "run", "temporary_directory"]
 
 BUILD = os.path.dirname(BINARY)
+# A program without the Kubernetes API (tests/e2e/store_only.cc) that the members run instead. Commands still run BINARY.
+STORE_ONLY = os.environ.get("PINTLE_STORE_ONLY")
+MEMBER = STORE_ONLY or BINARY
+needs_api = unittest.skipIf(STORE_ONLY, "the members have no Kubernetes API")
 
 CRASHES = (signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT)
 

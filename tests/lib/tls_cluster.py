@@ -3,7 +3,7 @@
 from tests.lib import etcd, http1
 from tests.lib.member import member_flags, wait_ready
 from tests.lib.pki import client_tls
-from tests.lib.processes import BINARY, Process, free_ports
+from tests.lib.processes import MEMBER, Process, free_ports
 
 
 class TlsCluster:
@@ -23,7 +23,7 @@ class TlsCluster:
     def arguments(self, i, authority=None):
         peers = authority or self.authority
         cluster = ",".join(f"m{j + 1}={self.peer_url(j)}" for j in range(3))
-        return [BINARY, *member_flags(f"m{i + 1}", self.data_dir(i), self.client_url(i), self.peer_url(i), cluster),
+        return [MEMBER, *member_flags(f"m{i + 1}", self.data_dir(i), self.client_url(i), self.peer_url(i), cluster),
                 f"--listen-metrics-urls=http://127.0.0.1:{self.metrics_ports[i]}",
                 f"--cert-file={self.authority.path('server.pem')}", f"--key-file={self.authority.path('server.key')}",
                 f"--trusted-ca-file={self.authority.ca}", "--client-cert-auth=true",

@@ -26,7 +26,7 @@ from tests.lib.http2 import (
     Connection,
     frame,
 )
-from tests.lib.processes import main
+from tests.lib.processes import main, needs_api
 from tests.lib.protobuf import bytes_field, varint
 
 MOST_GROWTH_KB = 96 << 10
@@ -279,6 +279,7 @@ class Hostile(EtcdTest):
                 c.call(1, "/etcdserverpb.KV/Txn", puts)
                 self.assertEqual(self.status(c), b"0")
 
+    @needs_api
     def test_many_clients_that_list_and_do_not_read(self):
         """Lists of 20 MiB, by HTTP/1.1 and HTTP/2: of eighty of them no more is made than a piece or two."""
         self.put_config_maps(2000, 10000)

@@ -7,7 +7,7 @@ from tests.lib import http1
 from tests.lib.cluster import EtcdTest
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
-from tests.lib.processes import main
+from tests.lib.processes import STORE_ONLY, main
 
 FULL = "etcdserver: mvcc: database space exceeded"
 
@@ -112,7 +112,8 @@ class DowngradeTest(Operator):
                  lambda: self.downgrade("ENABLE", before, member=1) == before + ".0")
         wait_for("every member to say so", lambda: self.cluster_versions() == [before + ".0"] * 3)
         self.assertIn(f'etcd_cluster_version{{cluster_version="{before}"}} 1', self.get("/metrics", 2))
-        self.assertEqual(self.cluster.api().status("/apis/resource.k8s.io/v1/devicetaintrules"), 200)
+        if not STORE_ONLY:
+            self.assertEqual(self.cluster.api().status("/apis/resource.k8s.io/v1/devicetaintrules"), 200)
         self.assertEqual(self.downgrade("VALIDATE", f"{major}.{minor - 2}"),
                          "etcdserver: cluster has a downgrade job in progress")
         for i in range(3):

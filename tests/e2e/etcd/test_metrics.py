@@ -12,7 +12,7 @@ from tests.lib import http1
 from tests.lib.api import CORE
 from tests.lib.cluster import EtcdTest
 from tests.lib.deadline import wait_for
-from tests.lib.processes import ROOT, Process, free_ports, main, run
+from tests.lib.processes import ROOT, STORE_ONLY, Process, free_ports, main, needs_api, run
 
 MONITORING = os.path.join(ROOT, "deploy", "monitoring")
 
@@ -181,6 +181,7 @@ class Metrics(EtcdTest):
         self.assertIn(done.returncode, (0, 3), complaints)  # 3: lint, of which etcd's own names are guilty
         self.assertEqual([line for line in complaints if not ETCD_NAMES.match(line)], [])
 
+    @needs_api
     def test_an_index_counts_as_a_watch_only_while_it_has_watchers(self):
         self.cluster.api().wait_for("/readyz")
         with self.cluster.api().watch(CORE + "/configmaps?watch=1&labelSelector=a%3Db"):
@@ -191,9 +192,10 @@ class Metrics(EtcdTest):
         url = self.cluster.client_url(0)
         for i in range(5):
             self.cluster.gateway().put("often", str(i))
-        # The API server now follows CRDs and admission settings, which must not count as watches.
-        self.cluster.api().wait_for("/readyz")
-        self.cluster.api().create(CORE + "/configmaps", {"metadata": {"name": "followed"}})
+        if not STORE_ONLY:
+            # The API server now follows CRDs and admission settings, which must not count as watches.
+            self.cluster.api().wait_for("/readyz")
+            self.cluster.api().create(CORE + "/configmaps", {"metadata": {"name": "followed"}})
         before = self.cluster.metrics(0)
         self.assertEqual(before["etcd_debugging_mvcc_watcher_total"], 0)
         watch = subprocess.Popen(["etcdctl", "--endpoints=" + url, "watch", "often"], stdout=subprocess.PIPE, text=True,

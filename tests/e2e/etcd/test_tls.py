@@ -11,7 +11,7 @@ from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import Gateway, encoded, etcdctl
 from tests.lib.member import Member
 from tests.lib.pki import Authority, client_tls, issue
-from tests.lib.processes import BINARY, BUILD, Process, fetch_etcd, main, pintle, run, temporary_directory
+from tests.lib.processes import BINARY, BUILD, Process, fetch_etcd, main, needs_api, pintle, run, temporary_directory
 from tests.lib.tls_cluster import TlsCluster
 
 # etcdctl retries a rejected handshake until its time is up.
@@ -238,6 +238,7 @@ class OneMember(unittest.TestCase):
         self.start(f"{self.https_url},{self.member.client_url}", "--auto-tls")
         etcdctl("--cacert", f"{self.member.data_dir}/fixtures/client/cert.pem", "put", "a", "b", endpoints=self.https_url)
 
+    @needs_api
     def test_controllers_over_tls(self):
         authority = Authority(self.folder, "ca")
         authority.sign("server", "server", "DNS:localhost,IP:127.0.0.1")
