@@ -11,6 +11,7 @@
 #include "object/model/document/json_write.h"
 #include "object/model/document/path.h"
 #include "object/text.h"
+#include "server/kube/storage/store.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

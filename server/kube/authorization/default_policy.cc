@@ -147,9 +147,10 @@ const std::vector<PolicyObject>& DefaultPolicy() {
 bool IsPublicInfo(std::string_view path) {
   static const std::vector<std::string>& paths = *new std::vector<std::string>([] {
     const auto role = std::ranges::find_if(DefaultPolicy(), [](const PolicyObject& each) {
-      return Name(each.object) == "system:public-info-viewer" && each.object.contains("rules");
+      return StringAt(each.object, {"metadata", "name"}) == "system:public-info-viewer" &&
+             each.object.contains("rules");
     });
-    PINTLE_CHECK(role != DefaultPolicy().end());
+    PINTLE_CHECK(role != DefaultPolicy().end(), "the default policy lacks the role");
     return StringsOf(At(At(role->object, {"rules"})[0], {"nonResourceURLs"}));
   }());
   return std::ranges::count(paths, path) > 0;
