@@ -3,6 +3,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "base/timers.h"
 #include "object/dotted_path.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/stateful_set.h"
@@ -68,7 +69,8 @@ absl::Status ChartStopCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   // The Service needs about this long to stop sending new connections here.
   absl::StatusOr<size_t> replicas;
-  for (int second = 0; second < 3; ++second, absl::SleepFor(absl::Seconds(1))) {
+  const absl::Duration pause = base::Timer("chart.stop_pause", absl::Seconds(1));
+  for (int attempt = 0; attempt < 3; ++attempt, absl::SleepFor(pause)) {
     if (!replicas.ok()) replicas = WantedReplicas(set);
   }
   if (replicas.value_or(0) == 0) return replicas.status();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/timers.h"
 #include "net/io/guarded_executor.h"
 #include "server/kube/apiextensions/definition_cleanup.h"
 #include "server/kube/authorization/node_graph.h"
@@ -36,7 +37,8 @@ std::vector<Task> ControlPlane::Tasks() {
       OnceInUse([this](const RoundPtr& round) { face_.address_repair.RunIfDue(round); }),
       OnceInUse([this](const RoundPtr&) { compactor_.Announce(); }),
       {compactor_.interval(), [this](const RoundPtr& round) { compactor_.Run(round); }},
-      {kTaskInterval, [this](const RoundPtr& round) { availability_.Run(round); }},
+      {base::Timer("api.availability", kTaskInterval),
+       [this](const RoundPtr& round) { availability_.Run(round); }},
       {kTaskInterval,
        [this](const RoundPtr& round) {
          if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.Run(round);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/timers.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/early_bookmarks.h"
 #include "server/replica/space/kubernetes_keys.h"
@@ -51,7 +52,9 @@ void EarlyCompactor::Tick(absl::Time now, bool is_leader) {
   const int64_t limit = Limit(now, view->revision());
   const Note* target = nullptr;
   for (const Note& note : notes_) {
-    if (note.time > now - kMinHistory || note.revision > limit) break;
+    if (note.time > now - base::Timer("compaction.min_history", kMinHistory) ||
+        note.revision > limit)
+      break;
     const int64_t gain = GainOf(note.outdated_bytes);
     if (gain >= min_gain) target = &note;
     if (gain >= std::max(min_gain, excess)) break;

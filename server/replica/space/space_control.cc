@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/timers.h"
+
 namespace pintle::server::replica {
 namespace {
 
@@ -79,8 +81,9 @@ bool SpaceControl::MaySendSnapshot(raft::MemberId follower) {
   kLoopThread.Check();
   if (!deps_.peer_space.IsFull(follower)) return true;
   const absl::Time now = deps_.clock.Now();
-  std::erase_if(snapshots_to_full_disks_,
-                [now](const auto& sent) { return now - sent.second >= kSnapshotToFullDiskEvery; });
+  std::erase_if(snapshots_to_full_disks_, [now](const auto& sent) {
+    return now - sent.second >= base::Timer("space.snapshot_retry", kSnapshotToFullDiskEvery);
+  });
   return snapshots_to_full_disks_.try_emplace(follower, now).second;
 }
 

@@ -2,7 +2,9 @@
 
 import functools
 import threading
+import unittest
 
+from tests.lib import timers
 from tests.lib.api import BINDINGS, CORE, Api, has_condition
 from tests.lib.cluster import ClusterTest
 from tests.lib.deadline import DEADLINE, wait_for
@@ -15,6 +17,10 @@ GROUP = "/apis/metrics.k8s.io/v1beta1"
 KINDS = {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "metrics.k8s.io/v1beta1", "resources": [
     {"name": "nodes", "singularName": "", "namespaced": False, "kind": "NodeMetrics", "verbs": ["get", "list"]},
     {"name": "pods", "singularName": "", "namespaced": True, "kind": "PodMetrics", "verbs": ["get", "list"]}]}
+
+
+def setUpModule():
+    timers.shorten(unittest.addModuleCleanup, {"api.availability": 0.5})
 
 
 def usage(name: str) -> dict:

@@ -10,7 +10,7 @@ import ssl
 import unittest
 from pathlib import Path
 
-from tests.lib import machines
+from tests.lib import machines, timers
 from tests.lib.api import CORE, has_condition
 from tests.lib.api_server import ApiServer
 from tests.lib.deadline import DEADLINE
@@ -28,6 +28,10 @@ LOG = CORE + "/pods/p/log"
 SERVICE = {"type": "ExternalName", "externalName": ADDRESS}
 STRAY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"
 SPDY = {"Connection": "Upgrade", "Upgrade": "SPDY/3.1"}
+
+
+def setUpModule():
+    timers.shorten(unittest.addModuleCleanup, {"api.availability": 0.5})
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

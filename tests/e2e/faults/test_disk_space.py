@@ -5,10 +5,11 @@ import glob
 import json
 import os
 import re
+import unittest
 from pathlib import Path
 
 from tests.e2e.faults.full_disk import NO_SPACE, FullDisk
-from tests.lib import http1
+from tests.lib import http1, timers
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
 from tests.lib.member import Member
@@ -16,6 +17,10 @@ from tests.lib.processes import main, pintle
 
 MIB = 1 << 20
 RETRY_ELSEWHERE = "there is no connection available"
+
+
+def setUpModule():
+    timers.shorten(unittest.addModuleCleanup, {"space.snapshot_retry": 3})
 
 
 class SpaceTest(FullDisk):

@@ -11,7 +11,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.lib import http1, machines
+from tests.lib import http1, machines, timers
 from tests.lib.deadline import wait_for
 from tests.lib.processes import BINARY, ROOT, Process, pintle, run
 from tests.upstream.nodes.real_nodes import conda
@@ -68,6 +68,7 @@ class Pod:
     def popen(self, command):
         variables = {each["name"]: self.value_of(each) for each in self.container.get("env", [])}
         variables |= {"PATH": os.environ["PATH"], "KUBECONFIG": self.release.kubeconfig(self.spec["serviceAccountName"])}
+        variables |= timers.environment()
         with self.log_file.open("ab") as log:
             return subprocess.Popen(self.machine.inside(BINARY, *map(self.expand, command[1:])), env=variables,
                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -12,16 +12,17 @@ import unittest
 from pathlib import Path
 
 from tests.e2e.operations import chart_pods
-from tests.lib import http1, machines
-from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib import http1, machines, timers
+from tests.lib.deadline import wait_for
 from tests.lib.etcd import Gateway, encoded, etcdctl
 from tests.lib.member import is_ready
 from tests.lib.pki import Authority, client_tls
 from tests.lib.processes import BINARY, Process, main, pintle, temporary_directory
 from tests.upstream.nodes.real_nodes import conda
 
-# An automatic restore first watches the archive for 100 s.
-AUTOMATIC_RESTORE_LIMIT = 100 + DEADLINE
+
+def setUpModule():
+    timers.shorten(unittest.addModuleCleanup, {"chart.stop_pause": 0.1, "archive.segment": 0.5})
 
 
 def url(i, scheme="http"):
@@ -289,6 +290,7 @@ class Restores(ChartTest):
         self.assertEqual(len(self.members()), 3)
 
     def test_only_a_cluster_without_any_data_restores_itself(self):
+        timers.shorten(self.addCleanup, {"archive.look": 4})  # an automatic restore first watches the archive for longer than this
         release, values = self.release, {**self.values, "restore": {"automatic": True}}
         self.archive.write_text("this cannot be listed")
         release.apply(**values)
@@ -301,11 +303,11 @@ class Restores(ChartTest):
         release.kill(2)
         release.lose_volumes(0, 1)
         release.start(0, 1)
-        wait_for("two to agree", lambda: "waiting for store-2 to agree" in release.pods[0].log(), AUTOMATIC_RESTORE_LIMIT)
+        wait_for("two to agree", lambda: "waiting for store-2 to agree" in release.pods[0].log())
         self.assertFalse(os.path.exists(f"{self.folder}/store-0/data/member"))
         shutil.rmtree(f"{self.folder}/store-2")
         release.start(2)
-        wait_for("the restore", release.pods[2].is_ready, AUTOMATIC_RESTORE_LIMIT)
+        wait_for("the restore", release.pods[2].is_ready)
         release.wait_ready(0, 1)
         self.assert_all_have(k=b"archived")
 

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 from tests.e2e.undo.archived_cluster import new_key
-from tests.lib import http1
+from tests.lib import http1, timers
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.member import Member
@@ -16,6 +16,10 @@ from tests.lib.pki import Authority
 from tests.lib.processes import BINARY, Process, free_ports, main, pintle, temporary_directory
 
 WAITING = "waiting to found a cluster"
+
+
+def setUpModule():
+    timers.shorten(unittest.addModuleCleanup, {"archive.segment": 0.5})
 
 
 class FoundingTest(unittest.TestCase):

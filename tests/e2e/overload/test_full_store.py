@@ -8,7 +8,7 @@ import os
 import unittest
 from pathlib import Path
 
-from tests.lib import http1, kube_apiserver
+from tests.lib import http1, kube_apiserver, timers
 from tests.lib.api import BOXES, CORE, CRDS, Api, box, box_crd
 from tests.lib.cluster import Cluster, EtcdCluster
 from tests.lib.deadline import wait_for
@@ -140,6 +140,11 @@ class OwnApi(Cases, unittest.TestCase):
 
 class OwnApiEncrypted(OwnApi):
     is_encrypted = True
+
+    @classmethod
+    def setUpClass(cls):
+        timers.shorten(cls.addClassCleanup, {"compaction.min_history": 15})
+        super().setUpClass()
 
     def test_history_is_compacted_early_and_the_archive_has_all_of_it(self):
         self.api.create(MAPS, {"metadata": {"name": "hot"}})
