@@ -61,6 +61,7 @@ class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
 
   void Serve();  // gets the waiting requests a connection
   void OnDialed(absl::StatusOr<net::Socket> socket);
+  void OnUnreachable(const absl::Status& why);
   void Retire(const ClientSession& session);
   void OnClosed(ClientSession& session, const absl::Status& why);
   void FailWaiting(const absl::Status& why);
@@ -69,7 +70,7 @@ class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
   const std::vector<net::Endpoint> endpoints_;
   net::HandshakeQueue* const handshakes_;
   size_t position_ = 0;
-  size_t failed_dials_ = 0;  // in a row
+  size_t failed_dials_ = 0;  // connections in a row that took no request
   uint64_t last_number_ = 0;
   std::deque<PendingRequest> waiting_;
   std::unique_ptr<net::DialAttempt> dialing_;
@@ -98,6 +99,7 @@ class Http2Client::ClientSession final : public net::Session, private net::Http2
     while (client->current_ == this && !client->waiting_.empty() && http2_.MayOpen()) {
       Open(std::move(client->waiting_.front()));
       client->waiting_.pop_front();
+      client->failed_dials_ = 0;
     }
     http2_.Produce(out, limit_bytes);
     FinishEnded();
@@ -221,10 +223,9 @@ void Http2Client::Impl::Serve() {
 void Http2Client::Impl::OnDialed(absl::StatusOr<net::Socket> socket) {
   const net::EventLoop::Turn turn(loop_);
   dialing_.reset();
-  failed_dials_ = socket.ok() ? 0 : (failed_dials_ + 1) % endpoints_.size();
   if (!socket.ok()) {
     position_ = (position_ + 1) % endpoints_.size();
-    return failed_dials_ == 0 ? FailWaiting(socket.status()) : Serve();
+    return OnUnreachable(socket.status());
   }
   const auto connection = std::make_shared<net::Connection>(loop_, *std::move(socket), nullptr);
   const auto make_inner = [this](net::SessionHost& host) {
@@ -242,6 +243,12 @@ void Http2Client::Impl::OnDialed(absl::StatusOr<net::Socket> socket) {
   connections_.emplace(current_, connection);
 }
 
+// The waiting requests fail only when every endpoint has had its turn.
+void Http2Client::Impl::OnUnreachable(const absl::Status& why) {
+  failed_dials_ = (failed_dials_ + 1) % endpoints_.size();
+  return failed_dials_ == 0 ? FailWaiting(why) : Serve();
+}
+
 void Http2Client::Impl::Retire(const ClientSession& session) {
   if (current_ != &session) return;
   current_ = nullptr;
@@ -252,7 +259,9 @@ void Http2Client::Impl::OnClosed(ClientSession& session, const absl::Status& why
   loop_.Post([closing = connections_.extract(&session)] {});  // it is the caller
   if (current_ != &session) return;
   Retire(session);
-  FailWaiting(why);
+  // A member that stops resets the connections that the kernel has accepted for it, and ends slow
+  // handshakes. The waiting requests were never sent, so another member can take them.
+  if (!waiting_.empty()) OnUnreachable(why);
 }
 
 void Http2Client::Impl::FailWaiting(const absl::Status& why) {

@@ -1,11 +1,11 @@
 // Http2Client: HTTP requests multiplexed over one HTTP/2 connection under TLS, as client-go sends
 // them.
 //
-// The first request connects. When the connection is lost its requests fail with UNAVAILABLE. After
-// a GOAWAY they continue, and those that the server has not accepted are sent again. In both cases
-// the next request connects to the next endpoint that accepts, as if through a load balancer. There
-// is no request timeout.
-// Thread: one Executor (of IoThreads). Limit: kMaxWaitingRequests wait for a connection or stream.
+// The first request connects. When the connection is lost, those sent on it fail with UNAVAILABLE.
+// After a GOAWAY they continue, and those that the server has not accepted are sent again. In both
+// cases the next request connects to the next endpoint that accepts, as if through a load balancer.
+// There is no request timeout. Thread: one Executor (of IoThreads). Limit: kMaxWaitingRequests wait
+// for a connection or stream.
 #pragma once
 
 #include <cstddef>
