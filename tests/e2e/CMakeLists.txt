@@ -38,10 +38,6 @@ set(short
   api_access conversion custom_resources deployment encryption kubectl kubectl_files manual_examples server_side_apply
   taken_for_granted webhooks
   envtest undo_deletion)
-# The slowest, which would take .ci/run past its budget.
-set(slow
-  archive_series backup_places chart_pods cluster_setup disk_space etcdctl_commands faults_snapshots faults_storage isolation
-  live_migration replacing_data)
 
 set(needs pintle pintle-bench e2e_writer)
 set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter e2e_wrong_clock
@@ -51,8 +47,6 @@ foreach(file ${files})
   string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
   if(name IN_LIST short)
     set(options LABELS short NEEDS ${needs})
-  elseif(name IN_LIST slow)
-    set(options LABELS slow NEEDS ${needs} ${more_needs})
   elseif(name STREQUAL "store_only")
     set(options LABELS e2e NEEDS pintle e2e_store_only)
   elseif(name MATCHES "^search_")
@@ -80,8 +74,8 @@ foreach(file ${files})
 endforeach()
 # Their subjects are the election timeout, and a user's share of a core.
 set_tests_properties(e2e_failover e2e_heavy_users PROPERTIES RUN_SERIAL TRUE)
-# It watches an archive for 100 s, twice.
-set_tests_properties(e2e_chart_pods PROPERTIES TIMEOUT 1800)
+# These keep more than a core busy, so fewer tests run beside them.
+set_tests_properties(e2e_isolation e2e_replacing_data PROPERTIES PROCESSORS 2)
 
 pintle_process_test(watch_history_rounds LABELS watch NEEDS ${needs} ${more_needs} TIMEOUT 1800
   COMMAND env PINTLE_ROUNDS=5 ${PINTLE_PYTHON} ${here}/faults/test_watch_history.py)
