@@ -11,7 +11,6 @@ import os
 import queue
 import socket
 import ssl
-import struct
 import threading
 import unittest
 
@@ -23,6 +22,7 @@ from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.pki import Authority, client_tls, server_tls
 from tests.lib.processes import main, pintle, temporary_directory
 
+from tests.lib.sockets import reset_on_close
 # The proxies reject loopback, so they are tested only where a network namespace can be made.
 ISOLATED = machines.can_make_them()
 ADDRESS = machines.NETWORK + "254" if ISOLATED else "127.0.0.1"
@@ -494,7 +494,7 @@ class NodeConnections(unittest.TestCase):
         self.accept(self.app)
         client.send_until_blocked()
         self.assertEqual(proxied(), 1)
-        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        reset_on_close(client.socket)
         client.close()
         wait_for("the end of the request", lambda: proxied() == 0)
 

@@ -15,9 +15,10 @@ One thread for all connections of one proxy; memory is bounded by one piece for 
 import os
 import selectors
 import socket
-import struct
 import threading
 import time
+
+from tests.lib.sockets import reset_on_close
 
 PIECE = 64 * 1024
 # One thread serves all links, so it resets a link whose end does not read, as a network may.
@@ -52,7 +53,7 @@ class _Link:
 
 
 def _reset(s):
-    s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # reset, not FIN
+    reset_on_close(s)
     s.close()
 
 

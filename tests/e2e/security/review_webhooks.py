@@ -3,7 +3,6 @@
 import collections
 import http.server
 import socket
-import struct
 import tempfile
 from pathlib import Path
 
@@ -11,6 +10,7 @@ from tests.e2e.security.oidc_provider import Provider
 from tests.lib.https_server import HttpsServer, serve_in_background
 from tests.lib.processes import free_ports
 
+from tests.lib.sockets import reset_on_close
 RBAC = {"type": "RBAC", "name": "rbac"}
 
 
@@ -26,7 +26,7 @@ def respond(request, status, body=b"", headers=()):
 
 def reset(request):
     """For a page that ends the connection with a TCP reset. Does not return."""
-    request.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    reset_on_close(request.connection)
     socket.close(request.connection.detach())
     raise ConnectionAbortedError
 

@@ -3,8 +3,6 @@
 import contextlib
 import json
 import signal
-import socket
-import struct
 import subprocess
 import tempfile
 import threading
@@ -14,13 +12,13 @@ from tests.lib.deadline import wait_for
 from tests.lib.https_server import HttpsServer
 from tests.lib.processes import free_ports, main
 
+from tests.lib.sockets import reset_on_close
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
 SHORT_TIMEOUT = 1  # for a webhook that hangs
 SLOW_WEBHOOK_SECONDS = 1.5  # longer than a stop takes without a request in flight
 STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a call whose client has left
 DRY_RUN = "/api/v1/namespaces/default/configmaps?dryRun=All"
-RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 
 
 def config_map(size):
@@ -148,7 +146,7 @@ class WebhookCalls(ClusterTest):
             for size in (0, 0, 100_000):
                 client = clients.enter_context(self.cluster.api().connect())
                 client.raw.request("POST", DRY_RUN, json.dumps(config_map(size)), {"Content-Type": "application/json"})
-                client.raw.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
+                reset_on_close(client.raw.sock)
             wait_for("three calls in flight", lambda: len(self.calls) == 6)
         member.send(signal.SIGTERM)
         self.assertIn(member.child.wait(STOP_SECONDS), (0, -signal.SIGTERM), member.log_tail())

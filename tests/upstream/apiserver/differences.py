@@ -11,6 +11,13 @@ def both_reject(difference):
     return min(statuses(difference)) >= 400
 
 
+FOREGROUND_NAMESPACE = "Upstream bug: for a Namespace alone, orphanDependents: false means foreground deletion."
+
+
+def is_foreground_namespace(kind, body, difference):
+    return kind == "Namespace" and "orphanDependents" in body and difference.path.startswith(".metadata.finalizers")
+
+
 # The reason, and whether it explains a difference of a case.
 KNOWN = {
     "The role system:node is that of newer releases: it covers Events in events.k8s.io, as it does in v1.":
@@ -27,9 +34,7 @@ KNOWN = {
     "Upstream bug: a PUT or apply that creates an object keeps the deletion fields that the client sent.":
         lambda case, difference: difference.path.startswith(".metadata.deletion") and difference.pintle is None
         and case.verb in ("put", "apply") and not case.subresource,
-    "Upstream bug: for a Namespace alone, orphanDependents: false means foreground deletion.":
-        lambda case, difference: case.kind.kind == "Namespace" and "orphanDependents" in case.body
-        and difference.path.startswith(".metadata.finalizers"),
+    FOREGROUND_NAMESPACE: lambda case, difference: is_foreground_namespace(case.kind.kind, case.body, difference),
     "data: an empty map where there was none is no change. Upstream counts it if the data is immutable.":
         lambda case, difference: statuses(difference) == (422, 200) and "invalid: data: Forbidden" in difference.message
         and ("data.a", None) in (case.before or ())
@@ -182,9 +187,8 @@ KNOWN_IN_DRY_RUNS = {
         lambda kind, write, difference: kind == "Gadget" and (
             (difference.aspect, difference.upstream) == ("identity", ("managedFields", False))
             or statuses(difference)[0] == 500 and "field not declared in schema" in difference.message),
-    "Upstream bug: for a Namespace alone, orphanDependents: false means foreground deletion.":
-        lambda kind, write, difference: (kind, write.verb) == ("Namespace", "delete") and "orphanDependents" in write.body
-        and difference.path.startswith(".metadata.finalizers"),
+    FOREGROUND_NAMESPACE:
+        lambda kind, write, difference: write.verb == "delete" and is_foreground_namespace(kind, write.body, difference),
     "Each server issues tokens of its own.":
         lambda kind, write, difference: write.subresource == "token" and re.search("token|audiences", difference.path),
     "A review or a token request is not stored, and Pintle's response has no managedFields or creationTimestamp.":
