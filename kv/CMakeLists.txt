@@ -23,7 +23,7 @@ pintle_library(pintle_kv
     mvcc/quick.cc
     mvcc/read_planner.cc
     mvcc/request_cost.cc
-    mvcc/selection.cc
+    mvcc/range_selection.cc
     mvcc/store_impl.cc
     mvcc/store_load.cc
     mvcc/store_view.cc

@@ -55,7 +55,7 @@ class DeferredReads final : public ReadPlan {
     OpResults ops;
     std::visit([&](auto* whole) { ops(*whole); }, result);
     for (ReadPlanner::Deferred& deferred : reads_) {
-      Selection selection = std::move(deferred.selection);  // freed before the next is read
+      RangeSelection selection = std::move(deferred.selection);  // freed before the next is read
       RangeResult read;
       if (const absl::Status status = selection.Read(source_->records(), read); !status.ok())
         return source_->ReadFailed(status, deferred.revision);
@@ -96,7 +96,7 @@ absl::Status ReadPlanner::Range(const RangeSource& source, const RangeRequest& r
   const KeyEntry* const entry = KeyTree::Find(source.root, request.range.key);
   const auto version = entry == nullptr ? std::nullopt : entry->VersionAt(revision);
   if (!version) return absl::OkStatus();
-  if (!TakeWork(version->record_bytes + Selection::kWorkBytesPerRecord))
+  if (!TakeWork(version->record_bytes + RangeSelection::kWorkBytesPerRecord))
     return Select(source, request, revision, op, result);
   result.count = 1;
   const Revision record{version->main, version->sub};
@@ -111,7 +111,7 @@ absl::Status ReadPlanner::Range(const RangeSource& source, const RangeRequest& r
 }
 
 EncodedKeyValue ReadPlanner::Previous(const RangeSource& source, const KeyEntry& entry, size_t op) {
-  if (TakeWork(entry.AsOld().record_bytes + Selection::kWorkBytesPerRecord)) {
+  if (TakeWork(entry.AsOld().record_bytes + RangeSelection::kWorkBytesPerRecord)) {
     if (EncodedKeyValue pair = applying_->InMemory(entry.revision())) return pair;
   }
   const RangeRequest request{.range = {base::BytesOrView::View(entry.key()), {}}};
@@ -129,7 +129,7 @@ int64_t ReadPlanner::Count(const RangeSource& source, const KeyRange& range, int
 
 absl::Status ReadPlanner::Select(const RangeSource& source, const RangeRequest& request,
                                  int64_t revision, size_t op, RangeResult& result) {
-  Selection selection(source, request, revision, left_.steps);
+  RangeSelection selection(source, request, revision, left_.steps);
   if (!request.skip_count && left_.steps >= 0) {
     result.count =
         selection.count() >= 0 ? selection.count() : Count(source, request.range, revision);
@@ -150,7 +150,7 @@ absl::Status ReadPlanner::Select(const RangeSource& source, const RangeRequest& 
   return absl::OkStatus();
 }
 
-bool ReadPlanner::IsInMemory(const Selection& selection) const {
+bool ReadPlanner::IsInMemory(const RangeSelection& selection) const {
   bool all = selection.decided();
   selection.ForEachRecord([&](Revision record) { all = all && applying_->Holds(record); });
   return all;

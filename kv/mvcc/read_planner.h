@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "kv/mvcc/past_counts.h"
 #include "kv/mvcc/range.h"
-#include "kv/mvcc/selection.h"
+#include "kv/mvcc/range_selection.h"
 #include "kv/read_plan.h"
 
 namespace pintle::kv {
@@ -34,13 +34,13 @@ class ReadPlanner {
   // The time that reading records takes, in visits of an index entry.
   static int64_t StepsToRead(int64_t records, int64_t bytes) {
     constexpr int64_t kWorkBytesPerStep = 256;
-    return (records * int64_t{Selection::kWorkBytesPerRecord} + bytes) / kWorkBytesPerStep;
+    return (records * int64_t{RangeSelection::kWorkBytesPerRecord} + bytes) / kWorkBytesPerStep;
   }
 
   struct Deferred {
     size_t op;
     int64_t revision;
-    Selection selection;
+    RangeSelection selection;
   };
 
   // With `applying`, it reads only what is in memory there, and never fails.
@@ -65,7 +65,7 @@ class ReadPlanner {
   int64_t Count(const RangeSource& source, const KeyRange& range, int64_t revision);
   absl::Status Select(const RangeSource& source, const RangeRequest& request, int64_t revision,
                       size_t op, RangeResult& result);
-  bool IsInMemory(const Selection& selection) const;
+  bool IsInMemory(const RangeSelection& selection) const;
   absl::Status CheckSteps() const;
 
   ReadLimits left_;

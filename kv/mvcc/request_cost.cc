@@ -7,8 +7,8 @@
 #include "absl/container/inlined_vector.h"
 #include "kv/apply_cost.h"
 #include "kv/errors.h"
+#include "kv/mvcc/range_selection.h"
 #include "kv/mvcc/read_planner.h"
-#include "kv/mvcc/selection.h"
 #include "kv/mvcc/store_view.h"
 
 namespace pintle::kv {
@@ -18,13 +18,13 @@ namespace {
 // tombstones and events of the deletion before it may still be there as well.
 constexpr int64_t kDeletionBytesPerKey = 500;
 constexpr int64_t kDeletionCopiesOfKey = 3;
-// What Selection::Detach keeps of a row, and of a pair without its value.
+// What RangeSelection::Detach keeps of a row, and of a pair without its value.
 constexpr int64_t kPlanBytesPerRow = 12;
 constexpr int64_t kPlanBytesPerBareKey = 80;
-constexpr int64_t kPeakBytesPerRow = Selection::kPeakBytesPerRow;
+constexpr int64_t kPeakBytesPerRow = RangeSelection::kPeakBytesPerRow;
 constexpr int64_t kRecordOverheadBytes = 50;
 // Nesting lets a transaction have 300,000 operations of a few bytes. Each is parsed up to three
-// times and has a result, and a read also has a Selection in the plan.
+// times and has a result, and a read also has a RangeSelection in the plan.
 constexpr int64_t kBytesPerOp = 1000;
 constexpr int64_t kBytesPerTxn = 2000;
 constexpr int64_t kPlanBytesPerRead = 600;
@@ -213,7 +213,8 @@ class CostEstimator {
     count += own.count;
     CommandCost cost = CostOfResponse(candidates.AtMost(request.limit), request.keys_only);
     cost.steps = std::min(count, max_visited);
-    // Selection reads these candidates' records to decide among them, and keeps a row for each.
+    // RangeSelection reads these candidates' records to decide among them, and keeps a row for
+    // each.
     const bool needs_numbers = request.sort_target == SortTarget::kVersion ||
                                request.sort_target == SortTarget::kCreate ||
                                request.min_create_revision != 0 || request.max_create_revision != 0;

@@ -146,7 +146,7 @@ TEST_F(ReadPlanTest, GivesUpOnLongWalksAndCompares) {
 }
 
 TEST_F(ReadPlanTest, SortsValuesThatDoNotFitItsMemory) {
-  Fill(14, Selection::kSortBytes / 3);
+  Fill(14, RangeSelection::kSortBytes / 3);
   RangeRequest request{.range = All(), .sort_target = SortTarget::kValue, .keys_only = true};
   for (const SortOrder order : {SortOrder::kAscend, SortOrder::kDescend}) {
     request.sort_order = order;
@@ -155,7 +155,7 @@ TEST_F(ReadPlanTest, SortsValuesThatDoNotFitItsMemory) {
   }
   ReadPlanPtr plan;
   ASSERT_TRUE(store_->view()->Plan(request, {.work_bytes = 0}, plan).ok());
-  EXPECT_LT(plan->memory_bytes(), Selection::kSortBytes + 1000);
+  EXPECT_LT(plan->memory_bytes(), RangeSelection::kSortBytes + 1000);
 }
 
 TEST_F(ReadPlanTest, APageCostsAPageWhenEveryKeyHasChangedSince) {

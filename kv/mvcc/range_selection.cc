@@ -1,4 +1,4 @@
-#include "kv/mvcc/selection.h"
+#include "kv/mvcc/range_selection.h"
 
 #include <algorithm>
 #include <functional>
@@ -53,7 +53,7 @@ absl::StatusOr<std::vector<EncodedKeyValue>> ReadRows(const RecordReader& record
 
 }  // namespace
 
-struct Selection::Loaded {
+struct RangeSelection::Loaded {
   Loaded(size_t its_place, EncodedKeyValue its_pair)
       : place(its_place), pair(std::move(its_pair)), value(ViewOfRecord(pair).value) {}
 
@@ -62,7 +62,7 @@ struct Selection::Loaded {
   std::string_view value;
 };
 
-Selection::Selection(const RangeSource& source, const RangeRequest& request, int64_t revision,
+RangeSelection::RangeSelection(const RangeSource& source, const RangeRequest& request, int64_t revision,
                      int64_t& steps)
     : request_{.sort_order = request.sort_order,
                .sort_target = request.sort_target,
@@ -98,7 +98,7 @@ Selection::Selection(const RangeSource& source, const RangeRequest& request, int
 }
 
 // False: no further key is needed.
-bool Selection::Add(const KeyEntry& entry, int64_t revision) {
+bool RangeSelection::Add(const KeyEntry& entry, int64_t revision) {
   const std::optional<OldVersion> version = entry.VersionAt(revision);
   if (!version) return true;
   ++count_;
@@ -125,7 +125,7 @@ bool Selection::Add(const KeyEntry& entry, int64_t revision) {
 }
 
 // Sets the row's number. False: a filter rejects it.
-bool Selection::Classify(Row& row) {
+bool RangeSelection::Classify(Row& row) {
   if (!WithinFilter(row.revision.main, request_.min_mod_revision, request_.max_mod_revision))
     return false;
   const SortTarget target = request_.sort_target;
@@ -139,13 +139,13 @@ bool Selection::Classify(Row& row) {
   return true;
 }
 
-bool Selection::Classify(Row& row, int64_t create_revision, int64_t version) const {
+bool RangeSelection::Classify(Row& row, int64_t create_revision, int64_t version) const {
   if (request_.sort_target == SortTarget::kCreate) row.number = create_revision;
   if (request_.sort_target == SortTarget::kVersion) row.number = version;
   return WithinFilter(create_revision, request_.min_create_revision, request_.max_create_revision);
 }
 
-void Selection::SortAndLimit() {
+void RangeSelection::SortAndLimit() {
   if (!request_.in_key_order()) {
     const bool descend = request_.sort_order == SortOrder::kDescend;
     std::stable_sort(rows_.begin(), rows_.end(), [descend](const Row& a, const Row& b) {
@@ -157,7 +157,7 @@ void Selection::SortAndLimit() {
   more_ = true;
 }
 
-void Selection::Measure() {
+void RangeSelection::Measure() {
   const size_t largest = request_.keys_only ? longest_key_ + kMaxPairNumbersBytes : SIZE_MAX;
   const auto bytes_of = [largest](const Row& row) {
     return std::min<size_t>(row.record_bytes, largest) + kPairFramingBytes;
@@ -175,17 +175,17 @@ void Selection::Measure() {
   response_bytes_ = std::accumulate(sizes.begin(), end, size_t{0});
 }
 
-bool Selection::NeedsRecord(const Row& row) const {
+bool RangeSelection::NeedsRecord(const Row& row) const {
   return !request_.keys_only || sorts_by_value() || (row.entry == nullptr && row.held == 0);
 }
 
-size_t Selection::sort_bytes() const { return std::max(kSortBytes, response_bytes_); }
+size_t RangeSelection::sort_bytes() const { return std::max(kSortBytes, response_bytes_); }
 
-size_t Selection::scratch_bytes() const {
+size_t RangeSelection::scratch_bytes() const {
   return decided() ? 0 : std::min(work_bytes_, sort_bytes());
 }
 
-void Selection::ForEachRecord(absl::FunctionRef<void(Revision)> visit) const {
+void RangeSelection::ForEachRecord(absl::FunctionRef<void(Revision)> visit) const {
   const auto visit_row = [&](const Row& row) {
     if (NeedsRecord(row)) visit(row.revision);
   };
@@ -193,7 +193,7 @@ void Selection::ForEachRecord(absl::FunctionRef<void(Revision)> visit) const {
   if (!packed_rows_.empty()) ForEachPackedRow(visit_row);
 }
 
-void Selection::Detach() {
+void RangeSelection::Detach() {
   for (Row& row : rows_) {
     if (!NeedsRecord(row)) {
       held_.push_back(WithoutValue(*row.entry));
@@ -206,7 +206,7 @@ void Selection::Detach() {
 }
 
 // A write's selection may wait long for its client. Varints take a fifth.
-void Selection::Pack() {
+void RangeSelection::Pack() {
   for (const Row& row : std::exchange(rows_, {})) {
     for (const int64_t field :
          {row.revision.main, row.revision.sub, row.number,
@@ -216,7 +216,7 @@ void Selection::Pack() {
   packed_rows_.shrink_to_fit();
 }
 
-void Selection::ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) const {
+void RangeSelection::ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) const {
   base::ByteReader reader(packed_rows_);
   const auto take = [&reader] {
     uint64_t field = 0;
@@ -233,12 +233,12 @@ void Selection::ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) cons
   }
 }
 
-void Selection::Hold(Row& row, EncodedKeyValue pair) {
+void RangeSelection::Hold(Row& row, EncodedKeyValue pair) {
   held_.push_back(request_.keys_only ? WithoutValue(pair) : std::move(pair));
   row.held = static_cast<uint32_t>(held_.size());
 }
 
-absl::Status Selection::Decide(const RecordReader& records, bool hold) {
+absl::Status RangeSelection::Decide(const RecordReader& records, bool hold) {
   if (lacks_numbers_) PINTLE_RETURN_IF_ERROR(ReadNumbers(records, hold && !sorts_by_value()));
   if (sorts_by_value()) {
     more_ = rows_.size() > limit_;
@@ -249,7 +249,7 @@ absl::Status Selection::Decide(const RecordReader& records, bool hold) {
   return absl::OkStatus();
 }
 
-void Selection::DropCandidates(const RecordReader& records) {
+void RangeSelection::DropCandidates(const RecordReader& records) {
   failure_ = Decide(records, /*hold=*/false);
   if (!failure_.ok()) rows_.clear();
   rows_.shrink_to_fit();
@@ -259,7 +259,7 @@ void Selection::DropCandidates(const RecordReader& records) {
   Measure();
 }
 
-absl::Status Selection::Read(const RecordReader& records, RangeResult& result) {
+absl::Status RangeSelection::Read(const RecordReader& records, RangeResult& result) {
   if (!failure_.ok()) return failure_;
   if (!packed_rows_.empty()) {
     ForEachPackedRow([this](const Row& row) { rows_.push_back(row); });
@@ -286,7 +286,7 @@ absl::Status Selection::Read(const RecordReader& records, RangeResult& result) {
   return absl::OkStatus();
 }
 
-absl::Status Selection::ReadNumbers(const RecordReader& records, bool hold) {
+absl::Status RangeSelection::ReadNumbers(const RecordReader& records, bool hold) {
   size_t kept = 0;
   size_t held_bytes = 0;
   for (Row row : rows_) {
@@ -306,7 +306,7 @@ absl::Status Selection::ReadNumbers(const RecordReader& records, bool hold) {
   return absl::OkStatus();
 }
 
-bool Selection::Precedes(const Loaded& a, const Loaded& b) const {
+bool RangeSelection::Precedes(const Loaded& a, const Loaded& b) const {
   const int order = a.value.compare(b.value);
   if (order == 0) return a.place < b.place;
   return request_.sort_order == SortOrder::kDescend ? order > 0 : order < 0;
@@ -314,7 +314,7 @@ bool Selection::Precedes(const Loaded& a, const Loaded& b) const {
 
 // The first limit_ of `rows`. An external merge sort whose runs are only lists of rows, since the
 // store has the values. `hold`: the result is final, so its pairs are kept for the response.
-absl::StatusOr<Selection::Rows> Selection::SortByValue(const RecordReader& records,
+absl::StatusOr<RangeSelection::Rows> RangeSelection::SortByValue(const RecordReader& records,
                                                        std::span<const Row> rows, bool hold) {
   size_t bytes = 0;
   size_t largest = 1;
@@ -348,7 +348,7 @@ absl::StatusOr<Selection::Rows> Selection::SortByValue(const RecordReader& recor
   return sorted;
 }
 
-absl::StatusOr<Selection::Rows> Selection::Merge(const RecordReader& records,
+absl::StatusOr<RangeSelection::Rows> RangeSelection::Merge(const RecordReader& records,
                                                  const std::vector<Rows>& runs, bool hold) {
   const auto follows = [this](const Loaded& a, const Loaded& b) { return Precedes(b, a); };
   std::vector<Loaded> heap;

@@ -1,4 +1,4 @@
-// Selection: the records of one range, filtered, sorted and limited in the key index as etcd does
+// RangeSelection: the records of one range, filtered, sorted and limited in the key index as etcd does
 // it with the values (its server/etcdserver/txn/range.go).
 //
 // The index lacks values, and the create revision and version of outdated records. If a request
@@ -20,7 +20,7 @@
 
 namespace pintle::kv {
 
-class Selection {
+class RangeSelection {
  public:
   // Finding a record takes about as long as copying so many bytes.
   static constexpr size_t kWorkBytesPerRecord = 1024;
@@ -29,7 +29,7 @@ class Selection {
   static constexpr size_t kSortBytes = size_t{8} << 20;
 
   // Takes one of `steps` for each entry visited, and is unusable if they fall below zero.
-  Selection(const RangeSource& source, const RangeRequest& request, int64_t revision,
+  RangeSelection(const RangeSource& source, const RangeRequest& request, int64_t revision,
             int64_t& steps);
 
   // The number of keys in the range, or -1 if the walk has stopped before its end.
