@@ -21,9 +21,10 @@ pintle_library(pintle_kv
     mvcc/lease_table.cc
     mvcc/past_counts.cc
     mvcc/quick.cc
+    mvcc/range_row.cc
+    mvcc/range_selection.cc
     mvcc/read_planner.cc
     mvcc/request_cost.cc
-    mvcc/range_selection.cc
     mvcc/store_impl.cc
     mvcc/store_load.cc
     mvcc/store_view.cc
@@ -31,6 +32,7 @@ pintle_library(pintle_kv
     mvcc/store_view_events.cc
     mvcc/txn.cc
     mvcc/unknown_keys.cc
+    mvcc/value_sort.cc
     mvcc/write_responses.cc
     mvcc/write_txn.cc
     record/gap.cc

@@ -3,28 +3,17 @@
 #include <algorithm>
 #include <functional>
 #include <numeric>
-#include <string_view>
 #include <utility>
 
-#include "base/byte_codec.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "kv/mvcc/value_sort.h"
 
 namespace pintle::kv {
 namespace {
 
-constexpr size_t kMinPackedRows = 64;
-constexpr size_t kPairFramingBytes = 6;
-constexpr size_t kMaxPairNumbersBytes = 50;  // all of a pair but its key and value
-
 bool WithinFilter(int64_t revision, int64_t min, int64_t max) {
   return (min == 0 || revision >= min) && (max == 0 || revision <= max);
-}
-
-KeyValueView ViewOfRecord(const EncodedKeyValue& record) {
-  KeyValueView pair;
-  PINTLE_CHECK(ParseKeyValue(*record, pair), "a RecordReader returns only valid pairs");
-  return pair;
 }
 
 EncodedKeyValue WithoutValue(const EncodedKeyValue& record) {
@@ -42,28 +31,10 @@ EncodedKeyValue WithoutValue(const KeyEntry& entry) {
                         .lease = entry.lease()});
 }
 
-template <typename Rows>
-absl::StatusOr<std::vector<EncodedKeyValue>> ReadRows(const RecordReader& records,
-                                                      const Rows& rows) {
-  std::vector<Revision> revisions;
-  revisions.reserve(rows.size());
-  for (const auto& row : rows) revisions.push_back(row.revision);
-  return records.GetAll(revisions);
-}
-
 }  // namespace
 
-struct RangeSelection::Loaded {
-  Loaded(size_t its_place, EncodedKeyValue its_pair)
-      : place(its_place), pair(std::move(its_pair)), value(ViewOfRecord(pair).value) {}
-
-  size_t place;  // of its row or run; equal values stay in key order
-  EncodedKeyValue pair;
-  std::string_view value;
-};
-
-RangeSelection::RangeSelection(const RangeSource& source, const RangeRequest& request, int64_t revision,
-                     int64_t& steps)
+RangeSelection::RangeSelection(const RangeSource& source, const RangeRequest& request,
+                               int64_t revision, int64_t& steps)
     : request_{.sort_order = request.sort_order,
                .sort_target = request.sort_target,
                .keys_only = request.keys_only,
@@ -73,83 +44,101 @@ RangeSelection::RangeSelection(const RangeSource& source, const RangeRequest& re
                .max_create_revision = request.max_create_revision,
                .max_bytes = request.max_bytes > 0 ? request.max_bytes : SIZE_MAX},
       limit_(request.limit > 0 ? static_cast<size_t>(request.limit) : SIZE_MAX),
-      plain_(request.in_key_order() && !request.filtered()),
-      backward_(request.sort_target == SortTarget::kKey && !request.in_key_order() &&
-                !request.range.single()) {
-  bool reached_end = true;
+      is_plain_(request.in_key_order() && !request.filtered()),
+      walks_backward_(request.sort_target == SortTarget::kKey && !request.in_key_order() &&
+                      !request.range.single()),
+      lacks_values_(request.sort_target == SortTarget::kValue) {
+  bool goes_on = true;
   const auto visit = [&](const KeyEntry& entry) {
-    reached_end = --steps >= 0 && Add(entry, revision);
-    return reached_end;
+    goes_on = --steps >= 0 && AddKey(entry, revision);
+    return goes_on;
   };
-  const bool newest = revision >= source.revision;
-  if (backward_ && newest) {
+  // A key that is deleted now may have existed at an earlier revision. So only a read of the newest
+  // revision can skip the deleted keys.
+  const bool is_newest = revision >= source.revision;
+  if (walks_backward_ && is_newest) {
     KeyTree::WalkBackward<Visiting::kLive>(source.root, BoundsOf(request.range), visit);
-  } else if (backward_) {
+  } else if (walks_backward_) {
     KeyTree::WalkBackward<Visiting::kAll>(source.root, BoundsOf(request.range), visit);
-  } else if (newest) {
+  } else if (is_newest) {
     WalkRange<Visiting::kLive>(source.root, request.range, visit);
   } else {
     WalkRange<Visiting::kAll>(source.root, request.range, visit);
   }
-  if (!reached_end) count_ = -1;
-  if (steps < 0) return;
-  if (decided()) SortAndLimit();
+  if (steps < 0) {
+    walk_end_ = WalkEnd::kOutOfSteps;
+    return;
+  }
+  if (!goes_on) walk_end_ = WalkEnd::kEnoughRows;
+  if (decided()) SortByNumberAndLimit();
   Measure();
 }
 
-// False: no further key is needed.
-bool RangeSelection::Add(const KeyEntry& entry, int64_t revision) {
+bool RangeSelection::AddKey(const KeyEntry& entry, int64_t revision) {
   const std::optional<OldVersion> version = entry.VersionAt(revision);
   if (!version) return true;
-  ++count_;
-  Row row{.revision = {version->main, version->sub},
-          .entry = entry.mod_revision() <= revision ? &entry : nullptr,
-          .record_bytes = version->record_bytes};
+  ++visited_keys_;
+  const RangeRow row{.revision = {version->main, version->sub},
+                     .entry = entry.mod_revision() <= revision ? &entry : nullptr,
+                     .record_bytes = version->record_bytes};
   longest_key_ = std::max(longest_key_, entry.key().size());
-  if (plain_) {
-    more_ = rows_.size() == limit_ || added_bytes_ >= request_.max_bytes;
-    if (!more_) rows_.push_back(row);
-    added_bytes_ += row.record_bytes;
-    return !more_;
-  }
-  if (!Classify(row)) return true;
+  return is_plain_ ? AddInKeyOrder(row) : AddCandidate(row);
+}
+
+// The walk goes one key beyond a full response, since only that key shows that there are more.
+bool RangeSelection::AddInKeyOrder(const RangeRow& row) {
+  more_ = rows_.size() == limit_ || visited_bytes_ >= request_.max_bytes;
+  if (!more_) rows_.push_back(row);
+  visited_bytes_ += row.record_bytes;
+  return !more_;
+}
+
+bool RangeSelection::AddCandidate(RangeRow row) {
+  if (!FilterByIndex(row)) return true;
   rows_.push_back(row);
   if (rows_.size() <= limit_) return true;
-  // With a target and no order, etcd takes the first by key, and sorts those.
+  // If a request has a sort target but neither an order nor a filter, etcd applies the limit before
+  // it sorts. It takes one key more than the limit, which is what the rows are now.
   if (request_.sort_order == SortOrder::kNone && !request_.filtered()) return false;
+  // No candidate can be dropped while records may still reject or reorder the others.
   if (!decided()) return true;
+  // The walk is in the response's order, so every further key is beyond the limit.
   if (request_.sort_target == SortTarget::kKey) return false;
+  // Any further key may sort first, so the walk goes on. Dropping the surplus whenever it is as
+  // large as the limit keeps the memory proportional to the limit, and the sorts rare.
   constexpr size_t kMinSurplusRows = 64;
-  if (rows_.size() - limit_ >= std::max(limit_, kMinSurplusRows)) SortAndLimit();
+  if (rows_.size() - limit_ >= std::max(limit_, kMinSurplusRows)) SortByNumberAndLimit();
   return true;
 }
 
-// Sets the row's number. False: a filter rejects it.
-bool RangeSelection::Classify(Row& row) {
+bool RangeSelection::FilterByIndex(RangeRow& row) {
   if (!WithinFilter(row.revision.main, request_.min_mod_revision, request_.max_mod_revision))
     return false;
   const SortTarget target = request_.sort_target;
-  const int64_t place = backward_ ? -count_ : count_;
-  row.number = target == SortTarget::kMod ? row.revision.main : place;
+  // A number that rises with the key lets a sort by key work like the others, without the keys.
+  const int64_t rank_of_key = walks_backward_ ? -visited_keys_ : visited_keys_;
+  row.sort_number = target == SortTarget::kMod ? row.revision.main : rank_of_key;
   if (row.entry != nullptr)
-    return Classify(row, row.entry->create_revision(), row.entry->version());
-  row.unchecked = target == SortTarget::kVersion || target == SortTarget::kCreate ||
-                  request_.min_create_revision != 0 || request_.max_create_revision != 0;
-  lacks_numbers_ = lacks_numbers_ || row.unchecked;
+    return FilterByNumbers(row, row.entry->create_revision(), row.entry->version());
+  row.lacks_numbers = target == SortTarget::kVersion || target == SortTarget::kCreate ||
+                      request_.min_create_revision != 0 || request_.max_create_revision != 0;
+  lacks_numbers_ = lacks_numbers_ || row.lacks_numbers;
   return true;
 }
 
-bool RangeSelection::Classify(Row& row, int64_t create_revision, int64_t version) const {
-  if (request_.sort_target == SortTarget::kCreate) row.number = create_revision;
-  if (request_.sort_target == SortTarget::kVersion) row.number = version;
+bool RangeSelection::FilterByNumbers(RangeRow& row, int64_t create_revision,
+                                     int64_t version) const {
+  if (request_.sort_target == SortTarget::kCreate) row.sort_number = create_revision;
+  if (request_.sort_target == SortTarget::kVersion) row.sort_number = version;
   return WithinFilter(create_revision, request_.min_create_revision, request_.max_create_revision);
 }
 
-void RangeSelection::SortAndLimit() {
+// The sort is stable, so rows with equal numbers stay in key order.
+void RangeSelection::SortByNumberAndLimit() {
   if (!request_.in_key_order()) {
-    const bool descend = request_.sort_order == SortOrder::kDescend;
-    std::stable_sort(rows_.begin(), rows_.end(), [descend](const Row& a, const Row& b) {
-      return descend ? b.number < a.number : a.number < b.number;
+    const bool descends = request_.sort_order == SortOrder::kDescend;
+    std::stable_sort(rows_.begin(), rows_.end(), [descends](const RangeRow& a, const RangeRow& b) {
+      return descends ? b.sort_number < a.sort_number : a.sort_number < b.sort_number;
     });
   }
   if (rows_.size() <= limit_) return;
@@ -158,16 +147,23 @@ void RangeSelection::SortAndLimit() {
 }
 
 void RangeSelection::Measure() {
+  constexpr size_t kPairFramingBytes = 6;
+  constexpr size_t kMaxPairNumbersBytes = 50;  // all of a pair but its key and value
   const size_t largest = request_.keys_only ? longest_key_ + kMaxPairNumbersBytes : SIZE_MAX;
-  const auto bytes_of = [largest](const Row& row) {
+  const auto bytes_of = [largest](const RangeRow& row) {
     return std::min<size_t>(row.record_bytes, largest) + kPairFramingBytes;
   };
-  for (const Row& row : rows_) {
-    response_bytes_ += bytes_of(row);
-    work_bytes_ += NeedsRecord(row) ? row.record_bytes + kWorkBytesPerRecord : bytes_of(row);
+  size_t response_bytes = 0;
+  size_t work_bytes = 0;
+  for (const RangeRow& row : rows_) {
+    response_bytes += bytes_of(row);
+    work_bytes += NeedsRecord(row) ? row.record_bytes + kWorkBytesPerRecord : bytes_of(row);
   }
+  response_bytes_ = response_bytes;
+  work_bytes_ = work_bytes;
   if (rows_.size() <= limit_) return;
-  // Undecided: the largest may be the ones.
+  // It is not known yet which candidates the limit leaves, so the bound assumes the largest.
+  PINTLE_CHECK(!decided(), "a decided selection is within its limit");
   std::vector<size_t> sizes(rows_.size());
   std::ranges::transform(rows_, sizes.begin(), bytes_of);
   const auto end = sizes.begin() + static_cast<ptrdiff_t>(limit_);
@@ -175,105 +171,68 @@ void RangeSelection::Measure() {
   response_bytes_ = std::accumulate(sizes.begin(), end, size_t{0});
 }
 
-bool RangeSelection::NeedsRecord(const Row& row) const {
-  return !request_.keys_only || sorts_by_value() || (row.entry == nullptr && row.held == 0);
+// A pair without its value can be made from the index entry, or may be held already.
+bool RangeSelection::NeedsRecord(const RangeRow& row) const {
+  return !request_.keys_only || lacks_values_ || (row.entry == nullptr && row.held == 0);
 }
-
-size_t RangeSelection::sort_bytes() const { return std::max(kSortBytes, response_bytes_); }
 
 size_t RangeSelection::scratch_bytes() const {
   return decided() ? 0 : std::min(work_bytes_, sort_bytes());
 }
 
 void RangeSelection::ForEachRecord(absl::FunctionRef<void(Revision)> visit) const {
-  const auto visit_row = [&](const Row& row) {
+  const auto visit_row = [&](const RangeRow& row) {
     if (NeedsRecord(row)) visit(row.revision);
   };
-  for (const Row& row : rows_) visit_row(row);
-  if (!packed_rows_.empty()) ForEachPackedRow(visit_row);
+  for (const RangeRow& row : rows_) visit_row(row);
+  if (!packed_rows_.empty()) packed_rows_.ForEach(visit_row);
+}
+
+void RangeSelection::DropCandidates(const RecordReader& records) {
+  PINTLE_CHECK(!decided() && !is_detached_, "only an undecided selection has candidates to drop");
+  failure_ = Decide(records, Records::kDropped);
+  if (!failure_.ok()) rows_.clear();
+  rows_.shrink_to_fit();
+  lacks_numbers_ = lacks_values_ = false;
+  Measure();
 }
 
 void RangeSelection::Detach() {
-  for (Row& row : rows_) {
+  PINTLE_CHECK(!is_detached_, "a selection is detached once");
+  is_detached_ = true;
+  for (RangeRow& row : rows_) {
     if (!NeedsRecord(row)) {
       held_.push_back(WithoutValue(*row.entry));
       row.held = static_cast<uint32_t>(held_.size());
     }
     row.entry = nullptr;
   }
-  if (rows_.size() >= kMinPackedRows) Pack();
-  rows_.shrink_to_fit();  // a sort with a limit has had room for many more
-}
-
-// A write's selection may wait long for its client. Varints take a fifth.
-void RangeSelection::Pack() {
-  for (const Row& row : std::exchange(rows_, {})) {
-    for (const int64_t field :
-         {row.revision.main, row.revision.sub, row.number,
-          int64_t{row.record_bytes} * 2 + (row.unchecked ? 1 : 0), int64_t{row.held}})
-      base::AppendVarint(packed_rows_, static_cast<uint64_t>(field));
-  }
-  packed_rows_.shrink_to_fit();
-}
-
-void RangeSelection::ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) const {
-  base::ByteReader reader(packed_rows_);
-  const auto take = [&reader] {
-    uint64_t field = 0;
-    PINTLE_CHECK(reader.TakeVarint(field), "packed rows are complete");
-    return static_cast<int64_t>(field);
-  };
-  while (!reader.empty()) {
-    Row row{.revision = {take(), take()}, .number = take()};
-    const auto bytes_and_flag = static_cast<uint32_t>(take());
-    row.record_bytes = bytes_and_flag >> 1;
-    row.unchecked = (bytes_and_flag & 1) != 0;
-    row.held = static_cast<uint32_t>(take());
-    visit(row);
-  }
-}
-
-void RangeSelection::Hold(Row& row, EncodedKeyValue pair) {
-  held_.push_back(request_.keys_only ? WithoutValue(pair) : std::move(pair));
-  row.held = static_cast<uint32_t>(held_.size());
-}
-
-absl::Status RangeSelection::Decide(const RecordReader& records, bool hold) {
-  if (lacks_numbers_) PINTLE_RETURN_IF_ERROR(ReadNumbers(records, hold && !sorts_by_value()));
-  if (sorts_by_value()) {
-    more_ = rows_.size() > limit_;
-    PINTLE_ASSIGN_OR_RETURN(rows_, SortByValue(records, rows_, hold));
-  } else {
-    SortAndLimit();
-  }
-  return absl::OkStatus();
-}
-
-void RangeSelection::DropCandidates(const RecordReader& records) {
-  failure_ = Decide(records, /*hold=*/false);
-  if (!failure_.ok()) rows_.clear();
+  // The response to a write can wait a minute for its client, and many can wait at once. So the
+  // rows give up all memory that they can, also what a sort with a limit has left unused.
+  constexpr size_t kMinPackedRows = 64;
+  if (rows_.size() >= kMinPackedRows) packed_rows_ = PackedRows(std::exchange(rows_, {}));
   rows_.shrink_to_fit();
-  request_.sort_target = SortTarget::kKey;
-  lacks_numbers_ = false;
-  response_bytes_ = work_bytes_ = 0;
-  Measure();
 }
 
 absl::Status RangeSelection::Read(const RecordReader& records, RangeResult& result) {
+  PINTLE_CHECK(walk_end_ != WalkEnd::kOutOfSteps, "a walk that was cut short lacks rows");
+  PINTLE_CHECK(!is_used_up_, "an undecided selection is read once");
   if (!failure_.ok()) return failure_;
-  if (!packed_rows_.empty()) {
-    ForEachPackedRow([this](const Row& row) { rows_.push_back(row); });
-    packed_rows_.clear();
+  if (!packed_rows_.empty())
+    std::exchange(packed_rows_, {}).ForEach([this](const RangeRow& row) { rows_.push_back(row); });
+  if (!decided()) {
+    is_used_up_ = true;
+    PINTLE_RETURN_IF_ERROR(Decide(records, Records::kHeld));
   }
-  if (!decided()) PINTLE_RETURN_IF_ERROR(Decide(records, /*hold=*/true));
+  PINTLE_CHECK(rows_.size() <= limit_, "a response is within its limit");
   result.more = more_;
-  if (!request_.keys_only && held_.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(result.kvs, ReadRows(records, rows_));
+  if (!request_.keys_only && held_.empty()) {  // the usual case: the pairs are the stored records
+    PINTLE_ASSIGN_OR_RETURN(result.kvs, ReadRecordsOf(records, rows_));
     return absl::OkStatus();
   }
   result.kvs.clear();
   result.kvs.reserve(rows_.size());
-  for (const Row& row : rows_) {
+  for (const RangeRow& row : rows_) {
     if (row.held != 0) {
       result.kvs.push_back(held_[row.held - 1]);
     } else if (!NeedsRecord(row)) {
@@ -286,91 +245,56 @@ absl::Status RangeSelection::Read(const RecordReader& records, RangeResult& resu
   return absl::OkStatus();
 }
 
-absl::Status RangeSelection::ReadNumbers(const RecordReader& records, bool hold) {
-  size_t kept = 0;
+absl::Status RangeSelection::Decide(const RecordReader& records, Records kept) {
+  // A sort by value reads every record again and needs the memory, so nothing is held before it.
+  if (lacks_numbers_)
+    PINTLE_RETURN_IF_ERROR(ReadMissingNumbers(records, lacks_values_ ? Records::kDropped : kept));
+  if (lacks_values_) return SortByValueAndLimit(records, kept);
+  SortByNumberAndLimit();
+  return absl::OkStatus();
+}
+
+// Removes the rows that a filter rejects once their numbers are known.
+absl::Status RangeSelection::ReadMissingNumbers(const RecordReader& records, Records kept) {
+  size_t passed = 0;
   size_t held_bytes = 0;
-  for (Row row : rows_) {
-    if (request_.sort_target == SortTarget::kKey && kept > limit_) break;
-    if (row.unchecked) {
+  for (RangeRow row : rows_) {
+    // In key order the rows are sorted already, so one beyond the limit is the last that matters.
+    if (request_.sort_target == SortTarget::kKey && passed > limit_) break;
+    if (row.lacks_numbers) {
       PINTLE_ASSIGN_OR_RETURN(EncodedKeyValue record, records.Get(row.revision));
       const KeyValueView pair = ViewOfRecord(record);
-      if (!Classify(row, pair.create_revision, pair.version)) continue;
-      if (hold && held_bytes < sort_bytes()) {
+      if (!FilterByNumbers(row, pair.create_revision, pair.version)) continue;
+      // Holding the record saves a second read, but only as many are held as scratch_bytes allows.
+      if (kept == Records::kHeld && held_bytes < sort_bytes()) {
         Hold(row, std::move(record));
         held_bytes += held_.back()->size();
       }
     }
-    rows_[kept++] = row;
+    rows_[passed++] = row;
   }
-  rows_.resize(kept);
+  rows_.resize(passed);
   return absl::OkStatus();
 }
 
-bool RangeSelection::Precedes(const Loaded& a, const Loaded& b) const {
-  const int order = a.value.compare(b.value);
-  if (order == 0) return a.place < b.place;
-  return request_.sort_order == SortOrder::kDescend ? order > 0 : order < 0;
-}
-
-// The first limit_ of `rows`. An external merge sort whose runs are only lists of rows, since the
-// store has the values. `hold`: the result is final, so its pairs are kept for the response.
-absl::StatusOr<RangeSelection::Rows> RangeSelection::SortByValue(const RecordReader& records,
-                                                       std::span<const Row> rows, bool hold) {
-  size_t bytes = 0;
-  size_t largest = 1;
-  for (const Row& row : rows) {
-    bytes += row.record_bytes;
-    largest = std::max<size_t>(largest, row.record_bytes);
-  }
-  if (bytes > sort_bytes() && rows.size() > 2) {
-    // A merge holds one value of each run.
-    const size_t ways =
-        std::max<size_t>(2, std::min(2 * bytes / sort_bytes(), sort_bytes() / largest));
-    const size_t length = (rows.size() + ways - 1) / ways;
-    std::vector<Rows> runs;
-    for (size_t first = 0; first < rows.size(); first += length) {
-      const auto run = rows.subspan(first, std::min(length, rows.size() - first));
-      PINTLE_ASSIGN_OR_RETURN(runs.emplace_back(), SortByValue(records, run, /*hold=*/false));
-    }
-    return Merge(records, runs, hold);
-  }
-  PINTLE_ASSIGN_OR_RETURN(std::vector<EncodedKeyValue> pairs, ReadRows(records, rows));
-  std::vector<Loaded> loaded;
-  loaded.reserve(pairs.size());
-  for (EncodedKeyValue& pair : pairs) loaded.emplace_back(loaded.size(), std::move(pair));
-  std::sort(loaded.begin(), loaded.end(),
-            [this](const Loaded& a, const Loaded& b) { return Precedes(a, b); });
-  Rows sorted;
-  for (Loaded& each : std::span(loaded).first(std::min(limit_, loaded.size()))) {
-    sorted.push_back(rows[each.place]);
-    if (hold) Hold(sorted.back(), std::move(each.pair));
-  }
-  return sorted;
-}
-
-absl::StatusOr<RangeSelection::Rows> RangeSelection::Merge(const RecordReader& records,
-                                                 const std::vector<Rows>& runs, bool hold) {
-  const auto follows = [this](const Loaded& a, const Loaded& b) { return Precedes(b, a); };
-  std::vector<Loaded> heap;
-  std::vector<size_t> taken(runs.size());
-  const auto load_next = [&](size_t run) -> absl::Status {
-    if (taken[run] == runs[run].size()) return absl::OkStatus();
-    PINTLE_ASSIGN_OR_RETURN(EncodedKeyValue pair, records.Get(runs[run][taken[run]].revision));
-    heap.emplace_back(run, std::move(pair));
-    std::push_heap(heap.begin(), heap.end(), follows);
-    return absl::OkStatus();
+absl::Status RangeSelection::SortByValueAndLimit(const RecordReader& records, Records kept) {
+  more_ = rows_.size() > limit_;
+  const ValueSort sort(records, {.descends = request_.sort_order == SortOrder::kDescend,
+                                 .limit = limit_,
+                                 .max_bytes = sort_bytes()});
+  std::vector<RangeRow> sorted;
+  const auto take = [&](const RangeRow& row, EncodedKeyValue record) {
+    sorted.push_back(row);
+    if (kept == Records::kHeld) Hold(sorted.back(), std::move(record));
   };
-  for (size_t run = 0; run < runs.size(); ++run) PINTLE_RETURN_IF_ERROR(load_next(run));
-  Rows merged;
-  while (!heap.empty() && merged.size() < limit_) {
-    std::pop_heap(heap.begin(), heap.end(), follows);
-    const size_t run = heap.back().place;
-    merged.push_back(runs[run][taken[run]++]);
-    if (hold) Hold(merged.back(), std::move(heap.back().pair));
-    heap.pop_back();
-    PINTLE_RETURN_IF_ERROR(load_next(run));
-  }
-  return merged;
+  PINTLE_RETURN_IF_ERROR(sort.Sort(rows_, take));
+  rows_ = std::move(sorted);
+  return absl::OkStatus();
+}
+
+void RangeSelection::Hold(RangeRow& row, EncodedKeyValue record) {
+  held_.push_back(request_.keys_only ? WithoutValue(record) : std::move(record));
+  row.held = static_cast<uint32_t>(held_.size());
 }
 
 }  // namespace pintle::kv

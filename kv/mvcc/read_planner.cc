@@ -131,8 +131,8 @@ absl::Status ReadPlanner::Select(const RangeSource& source, const RangeRequest& 
                                  int64_t revision, size_t op, RangeResult& result) {
   RangeSelection selection(source, request, revision, left_.steps);
   if (!request.skip_count && left_.steps >= 0) {
-    result.count =
-        selection.count() >= 0 ? selection.count() : Count(source, request.range, revision);
+    const std::optional<int64_t> walked = selection.count();
+    result.count = walked ? *walked : Count(source, request.range, revision);
   }
   PINTLE_RETURN_IF_ERROR(CheckSteps());
   if (selection.peak_bytes() > left_.peak_bytes) return ErrResponseTooLarge();
