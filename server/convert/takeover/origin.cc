@@ -26,7 +26,7 @@ constexpr char kOriginFile[] = "/etcd.origin";
 constexpr char kTransactionFile[] = "/etcd";  // the only record that release e2d60fe knows
 constexpr char kTaggedFile[] = "/etcd.outdated";
 
-struct Origin {
+struct MigratedFiles {
   uint64_t position = 0;
   uint64_t hash = 0;
   std::string stamp;
@@ -57,17 +57,18 @@ absl::StatusOr<uint64_t> HashOf(storage::FileSystem& files, const std::string& p
 }
 
 absl::Status WriteOrigin(storage::FileSystem& files, const std::string& own_dir,
-                         const Origin& origin) {
+                         const MigratedFiles& origin) {
   return storage::WriteDurably(
       files, own_dir + kOriginFile,
       storage::WithChecksum(absl::StrFormat("position %d\nhash %016x\nstamp %s\n", origin.position,
                                             origin.hash, origin.stamp)));
 }
 
-std::optional<Origin> ReadOrigin(storage::FileSystem& files, const std::string& own_dir) {
+std::optional<MigratedFiles> ReadMigratedFiles(storage::FileSystem& files,
+                                               const std::string& own_dir) {
   const absl::StatusOr<std::string> text = files.ReadWhole(own_dir + kOriginFile);
   if (!text.ok() || !storage::IsIntact(*text)) return std::nullopt;
-  Origin origin;
+  MigratedFiles origin;
   std::string label;
   std::istringstream in(*text);
   in >> label >> origin.position >> label >> std::hex >> origin.hash >> label >> origin.stamp;
@@ -115,7 +116,7 @@ absl::StatusOr<raft::Index> AdoptOrigin(storage::FileSystem& files, const Place&
 absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const std::string& own_dir,
                           raft::Index position) {
   const std::string database = etcd.data_dir + storage::kEtcdDatabasePath;
-  Origin origin{.position = position.value(), .stamp = StampOf(database)};
+  MigratedFiles origin{.position = position.value(), .stamp = StampOf(database)};
   PINTLE_ASSIGN_OR_RETURN(origin.hash, HashOf(files, database));
   PINTLE_RETURN_IF_ERROR(WriteOrigin(files, own_dir, origin));
   return storage::WriteDurably(files, own_dir + kTransactionFile,
@@ -134,7 +135,7 @@ absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place&
   if (files.Exists(own_dir + kTaggedFile) &&
       !files.Exists(etcd.data_dir + storage::kOutdatedTagPath))
     return TwoStates(etcd);
-  std::optional<Origin> origin = ReadOrigin(files, own_dir);
+  std::optional<MigratedFiles> origin = ReadMigratedFiles(files, own_dir);
   if (!origin) return AdoptOrigin(files, etcd);
   if (const std::string stamp = StampOf(database); stamp != origin->stamp) {
     PINTLE_ASSIGN_OR_RETURN(const uint64_t hash, HashOf(files, database));

@@ -28,7 +28,7 @@ pintle_sources(pintle_process
     client_pages.cc
     cluster_requests.cc
     disk_usage.cc
-    history.cc
+    recent_traffic.cc
     key_sizes.cc
     member_reports.cc
     other_members.cc

@@ -54,7 +54,7 @@ void AddTotalsScaled(const std::vector<RequestTotals>& kinds, double scale,
   }
 }
 
-void AddTraffic(std::span<const int64_t> row, History::Traffic& sum) {
+void AddTraffic(std::span<const int64_t> row, RecentTraffic::Traffic& sum) {
   sum.per_second += static_cast<double>(row[0]) / 1e3;
   sum.errors_per_second += static_cast<double>(row[1]) / 1e3;
   if (row[2] > 0)
@@ -63,17 +63,17 @@ void AddTraffic(std::span<const int64_t> row, History::Traffic& sum) {
 
 }  // namespace
 
-json WindowJson(const History::Window& window) {
+json WindowJson(const RecentTraffic::Window& window) {
   return {{"seconds", window.seconds},     {"etcd", TotalsJson(window.etcd)},
           {"api", TotalsJson(window.api)}, {"walSyncs", TotalsJson(window.wal_syncs)},
           {"watches", window.watches},     {"slowWatches", window.slow_watches}};
 }
 
-json PointsJson(const std::vector<History::Point>& points, double now) {
+json PointsJson(const std::vector<RecentTraffic::Point>& points, double now) {
   json rows = json::array();
-  for (const History::Point& point : points) {
+  for (const RecentTraffic::Point& point : points) {
     json& row = rows.emplace_back(json::array({std::llround((now - point.seconds) * 1e3)}));
-    for (const History::Traffic& traffic : {point.etcd, point.api}) {
+    for (const RecentTraffic::Traffic& traffic : {point.etcd, point.api}) {
       row.push_back(std::llround(traffic.per_second * 1e3));
       row.push_back(std::llround(traffic.errors_per_second * 1e3));
       row.push_back(std::llround(traffic.p99_seconds.value_or(0) * 1e6));
@@ -82,13 +82,13 @@ json PointsJson(const std::vector<History::Point>& points, double now) {
   return rows;
 }
 
-History::Window WindowOf(const json& report) {
+RecentTraffic::Window WindowOf(const json& report) {
   try {
     const json& window = report.at("window");
     return {.seconds = window.at("seconds"),
             .etcd = ParseTotals(window.at("etcd"), net::GrpcMethodStats::kEdges),
             .api = ParseTotals(window.at("api"), activity::ResponseTotals::kEdges),
-            .wal_syncs = ParseTotals(window.at("walSyncs"), History::kWalSyncEdges),
+            .wal_syncs = ParseTotals(window.at("walSyncs"), RecentTraffic::kWalSyncEdges),
             .watches = window.at("watches"),
             .slow_watches = window.at("slowWatches")};
   } catch (const json::exception&) {
@@ -96,7 +96,7 @@ History::Window WindowOf(const json& report) {
   }
 }
 
-void AddWindow(const History::Window& other, History::Window& sum) {
+void AddWindow(const RecentTraffic::Window& other, RecentTraffic::Window& sum) {
   sum.watches += other.watches;
   sum.slow_watches += other.slow_watches;
   if (other.seconds < 1) return;
@@ -105,7 +105,7 @@ void AddWindow(const History::Window& other, History::Window& sum) {
   AddTotalsScaled(other.api, sum.seconds / other.seconds, sum.api);
 }
 
-void AddPoints(const json& report, double received, std::vector<History::Point>& points) {
+void AddPoints(const json& report, double received, std::vector<RecentTraffic::Point>& points) {
   // The members sample at different moments, and a report is a few seconds old.
   constexpr double kHalfInterval = 1, kPointLasts = 6;
   std::vector<PointRow> rows;
@@ -118,7 +118,7 @@ void AddPoints(const json& report, double received, std::vector<History::Point>&
     return received - static_cast<double>(row[0]) / 1e3;
   };
   auto next = rows.begin();
-  for (History::Point& point : points) {
+  for (RecentTraffic::Point& point : points) {
     while (next != rows.end() && time_of(*next) <= point.seconds + kHalfInterval) ++next;
     if (next == rows.begin() || point.seconds - time_of(next[-1]) > kPointLasts) continue;
     AddTraffic(std::span(next[-1]).subspan(1, 3), point.etcd);

@@ -107,14 +107,14 @@ Facts RequestsOf(const std::vector<RequestTotals>& kinds) {
 }
 
 // One array for each series.
-Facts SeriesOf(const std::vector<History::Point>& points) {
+Facts SeriesOf(const std::vector<RecentTraffic::Point>& points) {
   const auto series = [&points](auto value_of) {
     Facts values = Facts::array();
-    for (const History::Point& point : points) values.push_back(value_of(point));
+    for (const RecentTraffic::Point& point : points) values.push_back(value_of(point));
     return values;
   };
-  using Point = History::Point;
-  const auto traffic = [&series](History::Traffic Point::*of) -> Facts {
+  using Point = RecentTraffic::Point;
+  const auto traffic = [&series](RecentTraffic::Traffic Point::*of) -> Facts {
     return {{"rate", series([of](const Point& p) { return Rounded((p.*of).per_second); })},
             {"errors", series([of](const Point& p) { return Rounded((p.*of).errors_per_second); })},
             {"p99", series([of](const Point& p) { return RoundedOrNull((p.*of).p99_seconds); })}};
@@ -129,9 +129,9 @@ Facts SeriesOf(const std::vector<History::Point>& points) {
        series([](const Point& p) { return p.disk_bytes ? Facts(*p.disk_bytes) : Facts(); })}};
 }
 
-Facts ElectionsOf(const std::vector<History::Point>& points) {
+Facts ElectionsOf(const std::vector<RecentTraffic::Point>& points) {
   Facts all = Facts::array();
-  for (const History::Point& point : points) {
+  for (const RecentTraffic::Point& point : points) {
     if (point.elected == 0) continue;
     all.push_back({{"seconds", Rounded(point.seconds)}, {"leader", metrics::HexId(point.elected)}});
   }
@@ -188,7 +188,7 @@ void AddTotals(const metrics::MetricsSources& sources, const std::vector<Request
   }
   const RequestTotals requests = Sum(api);
   facts["api"] = histogram(requests.edges, requests.counts);
-  facts["syncs"] = histogram(History::kWalSyncEdges, sources.log().syncs.counts);
+  facts["syncs"] = histogram(RecentTraffic::kWalSyncEdges, sources.log().syncs.counts);
 }
 
 }  // namespace
@@ -256,7 +256,7 @@ nlohmann::json Overview::Report() {
   const double seconds = std::max(UptimeSeconds() - previous_period_, 1.0);
   nlohmann::json report =
       activity::MemberReport(*options_.activity, seconds, activity::Clock::now());
-  report["window"] = WindowJson(history_.window());
+  report["window"] = WindowJson(recent_traffic_.window());
   const std::optional<health::MemberFacts> facts = options_.own_facts();
   if (facts && facts->details && facts->details->progress)
     report["pendingWalSyncSeconds"] = absl::ToDoubleSeconds(facts->details->progress->sync_wait);
@@ -267,7 +267,7 @@ nlohmann::json Overview::Report() {
 
 std::string Overview::ReportText() {
   nlohmann::json report = Report();
-  report["points"] = PointsJson(history_.points(), UptimeSeconds());
+  report["points"] = PointsJson(recent_traffic_.points(), UptimeSeconds());
   return report.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -282,18 +282,18 @@ void Overview::TakeSample() {
   const std::optional<DiskUsage::Space> disk = disk_.Read();
   const replica::MemberStatus status = sources.member.status();
   const auto watches = sources.member.hub().stats();
-  history_.Add(
-      {.seconds = UptimeSeconds(),
-       .etcd = EtcdTotals(sources.methods),
-       .api = ApiTotals(options_.api_responses),
-       .wal_syncs = {{.edges = History::kWalSyncEdges, .counts = {syncs.begin(), syncs.end()}}},
-       .store_bytes = status.db_size_bytes,
-       .disk_bytes = disk ? std::optional(disk->used_bytes) : std::nullopt,
-       .watches = static_cast<uint64_t>(watches.watches),
-       .lagging_watches = static_cast<uint64_t>(watches.behind),
-       .leader_id = status.leader_id,
-       .term = status.raft_term});
-  next_sample_ = executor_.After(History::kInterval, [this] { TakeSample(); });
+  recent_traffic_.Add({.seconds = UptimeSeconds(),
+                       .etcd = EtcdTotals(sources.methods),
+                       .api = ApiTotals(options_.api_responses),
+                       .wal_syncs = {{.edges = RecentTraffic::kWalSyncEdges,
+                                      .counts = {syncs.begin(), syncs.end()}}},
+                       .store_bytes = status.db_size_bytes,
+                       .disk_bytes = disk ? std::optional(disk->used_bytes) : std::nullopt,
+                       .watches = static_cast<uint64_t>(watches.watches),
+                       .lagging_watches = static_cast<uint64_t>(watches.behind),
+                       .leader_id = status.leader_id,
+                       .term = status.raft_term});
+  next_sample_ = executor_.After(RecentTraffic::kInterval, [this] { TakeSample(); });
 }
 
 void Overview::Respond(std::string_view path, Port port, const std::string& user,
@@ -314,9 +314,9 @@ void Overview::Respond(std::string_view path, Port port, const std::string& user
 std::string Overview::Json(Port port, const std::string& user) {
   const metrics::MetricsSources& sources = options_.sources;
   const replica::MemberStatus status = sources.member.status();
-  History::Window window = history_.window();
+  RecentTraffic::Window window = recent_traffic_.window();
   window.watches = static_cast<uint64_t>(sources.member.hub().stats().watches);
-  std::vector<History::Point> points = history_.points();
+  std::vector<RecentTraffic::Point> points = recent_traffic_.points();
   std::vector<std::string> missing;
   reports_.Refresh();
   for (const auto& [id, report] : reports_.Read()) {

@@ -23,10 +23,10 @@
 #include "server/health/survey.h"
 #include "server/metrics/metrics.h"
 #include "server/process/webui/disk_usage.h"
-#include "server/process/webui/history.h"
 #include "server/process/webui/key_sizes.h"
 #include "server/process/webui/member_reports.h"
 #include "server/process/webui/other_members.h"
+#include "server/process/webui/recent_traffic.h"
 #include "server/process/webui/top.h"
 
 namespace pintle::server::webui {
@@ -77,7 +77,7 @@ class Overview {
   OtherMembers others_;
   KeySizes key_sizes_;
   DiskUsage disk_;
-  History history_;
+  RecentTraffic recent_traffic_;
   MemberReports reports_;
   Top top_;
   // The uptimes at which the two periods of the clients' counts began.

@@ -56,7 +56,7 @@ json KeysJson(const KeySizes::Sizes& sizes) {
 }
 
 json FiguresOf(const json& report) {
-  const History::Window window = WindowOf(report);
+  const RecentTraffic::Window window = WindowOf(report);
   const RequestTotals etcd = Sum(window.etcd), api = Sum(window.api), syncs = Sum(window.wal_syncs);
   const auto requests = static_cast<double>(etcd.count() + api.count());
   return {{"requestsPerSecond", window.seconds > 0 ? Terse(requests / window.seconds) : json()},

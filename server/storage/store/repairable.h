@@ -30,7 +30,8 @@ class Repairable {
   // Whether a reader has met new damage since the last call.
   virtual bool TakeNoticed() = 0;
   virtual std::vector<uint64_t> SuspectSegments() const = 0;
-  // `reread`: first survey the file again. NOT_FOUND: it is intact, or has left the store.
+  // `reread`: first check the file for damage again. NOT_FOUND: it is intact, or has left the
+  // store.
   virtual absl::StatusOr<DamagedSegment> Examine(uint64_t segment, bool reread) = 0;
   // Reads the first segment that reaches `from`, and moves that behind it. Returns the file's size;
   // 0: there is none.

@@ -36,10 +36,10 @@ struct SegmentFile : SegmentInfo {
   // What the store would free now if nobody held it: all of it once it has left the store, or its
   // garbage while its rewrite is put off.
   mutable std::atomic<uint64_t> unneeded_bytes = 0;
-  // A read has failed, and no survey has found the file intact since.
+  // A read has failed, and no damage check has found the file intact since.
   mutable std::atomic<bool> suspect = false;
 
-  // As of the last survey; null: none is known.
+  // As of the last damage check; null: none is known.
   std::shared_ptr<const SegmentDamage> damage() const {
     if (!suspect) return nullptr;
     const base::MutexLock lock(mutex_);

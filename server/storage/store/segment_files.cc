@@ -21,7 +21,7 @@ namespace pintle::server::storage {
 namespace {
 
 constexpr std::string_view kTableSuffix = ".ldb";
-constexpr int kMaxSurveysPerScan = 2;
+constexpr int kMaxDamageChecksPerScan = 2;
 
 leveldb::Slice CacheKeyOf(const uint64_t& number) {
   return {reinterpret_cast<const char*>(&number), sizeof number};
@@ -29,10 +29,12 @@ leveldb::Slice CacheKeyOf(const uint64_t& number) {
 
 // An unlinked file is readable for as long as it is open, and may be the last copy of its records.
 // Null: it is not open.
-std::unique_ptr<SegmentDamage> SurveyUnlinked(leveldb::Cache& tables, const SegmentInfo& info) {
+std::unique_ptr<SegmentDamage> FindDamageOfUnlinked(leveldb::Cache& tables,
+                                                    const SegmentInfo& info) {
   leveldb::Cache::Handle* const handle = tables.Lookup(CacheKeyOf(info.number));
   if (handle == nullptr) return nullptr;
-  std::unique_ptr<SegmentDamage> found = static_cast<SegmentTable*>(tables.Value(handle))->Survey();
+  std::unique_ptr<SegmentDamage> found =
+      static_cast<SegmentTable*>(tables.Value(handle))->FindDamage();
   tables.Release(handle);
   if (found == nullptr) found = std::make_unique<SegmentDamage>();
   found->error = SegmentTable::kFileMissing;
@@ -84,12 +86,12 @@ void SegmentFiles::Suspect(const SegmentFile& file) const {
   noticed_ = true;
 }
 
-absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
+absl::Status SegmentFiles::CheckForDamage(const SegmentFile& file) const {
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> opened, Open(file));
   if (opened != nullptr) opened->DropCache();
-  std::unique_ptr<SegmentDamage> found = opened ? nullptr : SurveyUnlinked(*tables_, file);
+  std::unique_ptr<SegmentDamage> found = opened ? nullptr : FindDamageOfUnlinked(*tables_, file);
   if (found == nullptr) {
-    found = SegmentTable(std::move(opened), file).Survey();
+    found = SegmentTable(std::move(opened), file).FindDamage();
     // The open table may stem from a passing error, or from a file that has been replaced.
     if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
   }
@@ -161,14 +163,14 @@ absl::Status SegmentFiles::Scan(const Segment& segment, kv::RevisionSpan span,
   const SegmentFile& file = *segment.file;
   span = {std::max(span.first, file.first), std::min(span.last, file.last)};
   const kv::Revision begin = span.first;
-  for (int surveys = 0;; ++surveys) {
+  for (int checks = 0;; ++checks) {
     absl::Status status = ScanAroundHoles(segment, span, visit);
     if (!absl::IsDataLoss(status) || kv::IsUnreadable(status)) return status;
     Suspect(file);
-    if (surveys == kMaxSurveysPerScan)
+    if (checks == kMaxDamageChecksPerScan)
       return Unreadable(file, std::string(status.message()), {span});
-    // Only a survey tells whether the unreadable block has any live records.
-    PINTLE_RETURN_IF_ERROR(Survey(file));
+    // Only a damage check tells whether the unreadable block has any live records.
+    PINTLE_RETURN_IF_ERROR(CheckForDamage(file));
     // If a block stems from another file, records may have been skipped before this one.
     const std::shared_ptr<const SegmentDamage> damage = file.damage();
     if (span.first > begin && damage && damage->lost_count == file.records)

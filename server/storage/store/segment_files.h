@@ -48,7 +48,7 @@ class SegmentFiles {
   void Prefetch(const Segment& segment, kv::Revision revision) const;
 
   // Reads the whole file from the disk, and sets or clears its damage.
-  absl::Status Survey(const SegmentFile& file) const;
+  absl::Status CheckForDamage(const SegmentFile& file) const;
   void Suspect(const SegmentFile& file) const;
   // Whether anything new has been noticed since the last call.
   bool TakeNoticed() const { return noticed_.exchange(false); }

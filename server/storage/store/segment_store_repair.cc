@@ -84,7 +84,7 @@ absl::StatusOr<DamagedSegment> SegmentStore::Examine(uint64_t number, bool rerea
   const Segment* const segment = FindSegment(*all, number);
   if (segment == nullptr) return absl::NotFoundError("the segment has left the store");
   if (segment->file->suspect && (reread || segment->file->damage() == nullptr))
-    PINTLE_RETURN_IF_ERROR(segment_files_.Survey(*segment->file));
+    PINTLE_RETURN_IF_ERROR(segment_files_.CheckForDamage(*segment->file));
   const std::shared_ptr<const SegmentDamage> damage = segment->file->damage();
   if (damage == nullptr) return absl::NotFoundError("the segment is intact");
   DamagedSegment found{.path = segment_files_.PathOf(number),
@@ -108,7 +108,7 @@ absl::StatusOr<uint64_t> SegmentStore::ScrubSegment(kv::Revision& from) {
       *all, [&](const Segment& each) { return each.file->last < from; });
   if (segment == all->end()) return 0;
   from = kv::RevisionAfter(segment->file->last);
-  PINTLE_RETURN_IF_ERROR(segment_files_.Survey(*segment->file));
+  PINTLE_RETURN_IF_ERROR(segment_files_.CheckForDamage(*segment->file));
   return segment->file->file_bytes;
 }
 

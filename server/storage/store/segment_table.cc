@@ -238,7 +238,7 @@ void SegmentTable::FindHoles(SegmentDamage& damage) const {
   if (!damage.holes.empty()) note(in_order ? kRecordsMissing : kOutOfPlace);
 }
 
-std::unique_ptr<SegmentDamage> SegmentTable::Survey() const {
+std::unique_ptr<SegmentDamage> SegmentTable::FindDamage() const {
   auto damage = std::make_unique<SegmentDamage>();
   damage->error = index_error_;
   if (file_ && file_->Size().value_or(info_.file_bytes) != info_.file_bytes)

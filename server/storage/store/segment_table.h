@@ -42,7 +42,7 @@ class SegmentTable {
   void Prefetch(kv::Revision revision) const;
 
   // Reads the whole file. Null: it is intact.
-  std::unique_ptr<SegmentDamage> Survey() const;
+  std::unique_ptr<SegmentDamage> FindDamage() const;
 
  private:
   class Cursor;

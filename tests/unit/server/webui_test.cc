@@ -14,9 +14,9 @@
 #include "server/activity/response_totals.h"
 #include "server/process/webui/api_paths.h"
 #include "server/process/webui/disk_usage.h"
-#include "server/process/webui/history.h"
 #include "server/process/webui/page_answers.h"
 #include "server/process/webui/page_files.h"
+#include "server/process/webui/recent_traffic.h"
 #include "server/process/webui/sign_ins.h"
 
 namespace pintle::server::webui {
@@ -136,12 +136,12 @@ TEST(RequestTotalsTest, QuantilesStayWithinWhatTheBucketsTell) {
 }
 
 TEST(HistoryTest, PointsDescribeTheirOwnInterval) {
-  History history;
+  RecentTraffic history;
   history.Add({.seconds = 0, .etcd = {Puts({100, 0, 0, 0}, 7)}});
   EXPECT_TRUE(history.points().empty());
   history.Add({.seconds = 2, .etcd = {Puts({100, 0, 0, 10}, 11)}, .api = {Puts({2, 0, 0, 0})}});
   history.Add({.seconds = 6, .etcd = {Puts({100, 0, 0, 10}, 11)}, .api = {Puts({4, 0, 0, 0})}});
-  const std::vector<History::Point> points = history.points();
+  const std::vector<RecentTraffic::Point> points = history.points();
   ASSERT_EQ(points.size(), 2);
   EXPECT_EQ(points[0].etcd.per_second, 5);
   EXPECT_EQ(points[0].etcd.errors_per_second, 2);
@@ -154,18 +154,18 @@ TEST(HistoryTest, PointsDescribeTheirOwnInterval) {
 }
 
 TEST(HistoryTest, IsBoundedAndCountsOnlyWatchesThatKeepLagging) {
-  History history;
+  RecentTraffic history;
   for (uint64_t i = 0; i < 1000; ++i) {
     history.Add({.seconds = 2.0 * static_cast<double>(i), .lagging_watches = 1 + i % 2});
   }
-  EXPECT_EQ(history.points().size(), History::kMaxPoints);
+  EXPECT_EQ(history.points().size(), RecentTraffic::kMaxPoints);
   EXPECT_EQ(history.points().back().seconds, 1998);
   EXPECT_EQ(history.window().seconds, 10);
   EXPECT_EQ(history.window().slow_watches, 1);
 }
 
 TEST(HistoryTest, MarksEachNewTermOfALeaderButNotTheFirst) {
-  History history;
+  RecentTraffic history;
   double seconds = 0;
   // Starts, finds 7, loses it, sees a failed campaign, 7 again, then 8.
   const std::vector<std::pair<uint64_t, uint64_t>> leaders_and_terms = {
@@ -173,7 +173,7 @@ TEST(HistoryTest, MarksEachNewTermOfALeaderButNotTheFirst) {
   for (const auto& [leader, term] : leaders_and_terms)
     history.Add({.seconds = seconds += 2, .leader_id = leader, .term = term});
   std::vector<uint64_t> elected;
-  for (const History::Point& point : history.points()) elected.push_back(point.elected);
+  for (const RecentTraffic::Point& point : history.points()) elected.push_back(point.elected);
   EXPECT_THAT(elected, testing::ElementsAre(0, 0, 0, 0, 7, 0, 8));
 }
 

@@ -12,7 +12,7 @@ namespace pintle::model::cel {
 namespace {
 
 // Where in the schema a value comes from.
-struct Origin {
+struct SchemaPlace {
   bool is_traced = false;
   const Type* type = nullptr;  // null: unknown
 };
@@ -25,7 +25,7 @@ struct EntrySizes {
 struct Bounds {
   uint64_t cost = 0;
   std::optional<Size> size{};
-  Origin origin{};
+  SchemaPlace place{};
   std::optional<EntrySizes> entries{};
 };
 
@@ -50,8 +50,8 @@ class CostEstimator {
   Bounds Visit(const Node& node) {
     Bounds bounds = OfOperation(node);
     if (bounds.size) return bounds;
-    if (bounds.origin.type != nullptr) {
-      bounds.size = Size{0, bounds.origin.type->max_size};
+    if (bounds.place.type != nullptr) {
+      bounds.size = Size{0, bounds.place.type->max_size};
     } else if (HasFixedSize(*node.type)) {
       bounds.size = Size{1, 1};
     } else if (node.op == Op::kIdentifier && !node.constant && locals_.contains(node.slot)) {
@@ -72,7 +72,7 @@ class CostEstimator {
       case Op::kIdentifier: {
         const auto local = node.constant ? locals_.end() : locals_.find(node.slot);
         return {.cost = 1,
-                .origin = local == locals_.end() ? Origin{true, &self_} : local->second.origin};
+                .place = local == locals_.end() ? SchemaPlace{true, &self_} : local->second.place};
       }
       case Op::kSelect:
         return OfSelection(node);
@@ -98,12 +98,12 @@ class CostEstimator {
   // Upstream takes the first step from a computed value for `self`. Real CRDs pass only thanks to
   // that, so it is the same here.
   template <typename Step>
-  Origin Follow(const Origin& from, Step step) const {
+  SchemaPlace Follow(const SchemaPlace& from, Step step) const {
     if (!from.is_traced) return {true, &self_};
     return {true, from.type == nullptr ? nullptr : step(*from.type)};
   }
 
-  Origin ElementOf(const Origin& from) const {
+  SchemaPlace ElementOf(const SchemaPlace& from) const {
     return Follow(
         from, [](const Type& type) { return type.parameters.empty() ? nullptr : &type.element(); });
   }
@@ -112,7 +112,7 @@ class CostEstimator {
     const Bounds operand = Visit(node.children[0]);
     const Kind kind = node.children[0].type->kind;
     return {.cost = SaturatingAdd(operand.cost, kind == Kind::kMap || kind == Kind::kObject),
-            .origin = Follow(operand.origin, [&](const Type& type) {
+            .place = Follow(operand.place, [&](const Type& type) {
               const TypePtr* field = type.FindField(node.name);
               return field == nullptr ? nullptr : field->get();
             })};
@@ -132,7 +132,7 @@ class CostEstimator {
     if (node.op == Op::kLiteral && type.kind == Kind::kInt)
       extent.literal = node.constant->integer();
     if (type.kind != Kind::kList) return extent;
-    const Type* item = bounds.origin.is_traced ? ElementOf(bounds.origin).type : nullptr;
+    const Type* item = bounds.place.is_traced ? ElementOf(bounds.place).type : nullptr;
     extent.item_size = item == nullptr ? Size().max : item->max_size;
     const bool has_text =
         type.element().kind == Kind::kString || type.element().kind == Kind::kBytes;
@@ -174,7 +174,7 @@ class CostEstimator {
     } else if (node.name == "_+_") {
       result.entries = Widen(arguments[0], arguments[1]);
     } else if (node.name == "_[_]" && node.children[0].type->kind != Kind::kOptional) {
-      result.origin = ElementOf(arguments[0].origin);
+      result.place = ElementOf(arguments[0].place);
       if (arguments[0].entries) result.size = arguments[0].entries->values;
     }
     return result;
@@ -198,10 +198,10 @@ class CostEstimator {
 
   void BindLocals(const Node& macro, const Bounds& range) {
     const bool is_list = macro.children[0].type->kind == Kind::kList;
-    Bounds key{.origin = Follow(range.origin, [&](const Type& type) {
+    Bounds key{.place = Follow(range.place, [&](const Type& type) {
                  return !is_list && type.kind == Kind::kMap ? type.parameters[0].get() : nullptr;
                })};
-    Bounds value{.origin = ElementOf(range.origin)};
+    Bounds value{.place = ElementOf(range.place)};
     if (range.entries) {
       key.size = range.entries->keys;
       value.size = range.entries->values;

@@ -1,4 +1,4 @@
-#include "server/process/webui/history.h"
+#include "server/process/webui/recent_traffic.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,8 +6,8 @@
 namespace pintle::server::webui {
 namespace {
 
-History::Traffic TrafficSince(std::span<const RequestTotals> now,
-                              std::span<const RequestTotals> before, double seconds) {
+RecentTraffic::Traffic TrafficSince(std::span<const RequestTotals> now,
+                                    std::span<const RequestTotals> before, double seconds) {
   const RequestTotals all = Sum(Since(now, before));
   return {.per_second = static_cast<double>(all.count()) / seconds,
           .errors_per_second = static_cast<double>(all.errors) / seconds,
@@ -16,7 +16,7 @@ History::Traffic TrafficSince(std::span<const RequestTotals> now,
 
 }  // namespace
 
-void History::Add(Sample sample) {
+void RecentTraffic::Add(Sample sample) {
   const base::MutexLock lock(mutex_);
   // A new term shows a re-elected leader too. The first leader seen may have been elected long ago.
   const bool election = sample.leader_id != 0 && leader_term_ != 0 && sample.term != leader_term_;
@@ -37,12 +37,12 @@ void History::Add(Sample sample) {
   if (samples_.size() > kWindowSamples) samples_.pop_front();
 }
 
-std::vector<History::Point> History::points() const {
+std::vector<RecentTraffic::Point> RecentTraffic::points() const {
   const base::MutexLock lock(mutex_);
   return {points_.begin(), points_.end()};
 }
 
-History::Window History::window() const {
+RecentTraffic::Window RecentTraffic::window() const {
   const base::MutexLock lock(mutex_);
   if (samples_.size() < 2) return {};
   const Sample& first = samples_.front();

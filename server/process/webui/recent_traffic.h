@@ -1,5 +1,5 @@
-// History: the last ten minutes of a member's requests and size. It is recorded whether or not a
-// browser is open, because the minutes that matter are those before the web UI was opened.
+// RecentTraffic: the last ten minutes of a member's requests and size. It is recorded whether or
+// not a browser is open, because the minutes that matter are those before the web UI was opened.
 //
 // Owner: Overview. Threads: any. Reads no clock. Limits: kMaxPoints, kWindowSamples.
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace pintle::server::webui {
 
-class History {
+class RecentTraffic {
  public:
   static constexpr absl::Duration kInterval = absl::Seconds(2);
   static constexpr size_t kMaxPoints = 300;
