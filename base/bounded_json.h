@@ -3,6 +3,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <string>
 #include <string_view>
 
 namespace pintle::base {
@@ -14,5 +15,8 @@ bool JsonIsDeeperThan(std::string_view text, int max_depth);
 
 // A discarded value if the text is invalid or too deep.
 nlohmann::json ParseJson(std::string_view text, int max_depth = kDefaultMaxJsonDepth);
+
+// On one line. Invalid UTF-8 becomes U+FFFD, where the library's default would throw.
+std::string DumpJson(const nlohmann::json& value);
 
 }  // namespace pintle::base

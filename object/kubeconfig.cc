@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "object/yaml.h"
@@ -112,11 +113,6 @@ Section FindSection(const std::vector<Section>& roots, const std::string& kind,
   return {YamlNode(), first.file, first.problems};
 }
 
-std::string JsonTextOfNode(const YamlNode& node) {
-  return YamlToJson<nlohmann::json>(node).dump(-1, ' ', false,
-                                               nlohmann::json::error_handler_t::replace);
-}
-
 Kubeconfig::Exec ReadExec(const Section& section, const Section& cluster) {
   Kubeconfig::Exec exec;
   exec.api_version = section.Get("apiVersion");
@@ -134,7 +130,8 @@ Kubeconfig::Exec ReadExec(const Section& section, const Section& cluster) {
   }
   for (const Section& extension : cluster.Items("extensions")) {
     if (extension.Get("name") != "client.authentication.k8s.io/exec") continue;
-    exec.cluster_extension = JsonTextOfNode(extension.node["extension"]);
+    exec.cluster_extension =
+        base::DumpJson(YamlToJson<nlohmann::json>(extension.node["extension"]));
     if (exec.cluster_extension.size() > kMaxExtensionBytes)
       extension.Note("extension", " is too large");
   }
@@ -155,7 +152,7 @@ void ReadUser(const Section& user, Kubeconfig& config) {
 
 std::string PluginOutputAsJson(const std::string& yaml) {
   const absl::StatusOr<YamlStream> stream = ReadYaml(yaml);
-  return stream.ok() ? JsonTextOfNode(stream->FirstDocument()) : "";
+  return stream.ok() ? base::DumpJson(YamlToJson<nlohmann::json>(stream->FirstDocument())) : "";
 }
 
 absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& files,

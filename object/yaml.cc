@@ -38,10 +38,6 @@ bool IsNotFinite(std::string_view text) {
   return lower == ".nan" || lower == ".inf" || lower == "+.inf" || lower == "-.inf";
 }
 
-std::string DumpWithValidUtf8(const nlohmann::json& value) {
-  return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
 // Builds the nodes from the parser's events. An alias shares the parts of its anchor's node.
 class YamlBuilder {
  public:
@@ -129,7 +125,7 @@ class YamlBuilder {
       std::erase_if(packed, [](char c) { return c == '\n' || c == ' '; });
       if (packed.size() % 4 != 0 || !absl::Base64Unescape(packed, &bytes))
         return Error("!!binary value contains invalid base64 data");
-      const std::string valid = base::ParseJson(DumpWithValidUtf8(bytes)).get<std::string>();
+      const std::string valid = base::ParseJson(base::DumpJson(bytes)).get<std::string>();
       return ScalarNode(YamlKind::kString, valid);
     }
     if (!type.empty() && type != "int" && type != "float" && type != "bool" && type != "null")
@@ -217,7 +213,7 @@ class YamlBuilder {
 
   // Keys are strings, as in JSON: `yes: 1` has the key "true".
   absl::Status AddKey(Level& level, const YamlNode& key) {
-    const auto as_json = [&key] { return DumpWithValidUtf8(YamlToJson<nlohmann::json>(key)); };
+    const auto as_json = [&key] { return base::DumpJson(YamlToJson<nlohmann::json>(key)); };
     if (key.is_null() || key.is_list() || key.is_map())
       return Error("invalid map key: " + as_json());
     level.pending.key = key.kind == YamlKind::kString ? key.text() : KeepText(as_json());

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "base/bounded_json.h"
 #include "object/text.h"
 #include "object/yaml_scalar.h"
 
@@ -25,8 +26,7 @@ bool IsC1(std::string_view text, size_t at) {
 
 std::string QuotedYaml(std::string_view text) {
   static constexpr char kDigits[] = "0123456789ABCDEF";
-  const std::string json =
-      nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const std::string json = base::DumpJson(text);
   std::string out;
   for (size_t i = 0; i < json.size();) {
     const std::string_view rest = std::string_view(json).substr(i);
