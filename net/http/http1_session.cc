@@ -82,7 +82,7 @@ int Http1Session::OnHead(Http1Head& head) {
     return 413;
   }
   const std::string_view expect = http_1_0_ ? "" : request_.headers.Get("expect");
-  if (!expect.empty() && !HasToken(expect, "100-continue")) return 417;
+  if (!expect.empty() && !ExpectsContinue(request_.headers)) return 417;
   expects_continue_ = !expect.empty() && (content_length_ > 0 || head.chunked);
   if (upload_ == Upload::kHeld) return 0;
   phase_ = Phase::kBody;

@@ -145,6 +145,10 @@ std::string_view RequestedUpgrade(const HttpRequest& request) {
   return request.headers.Get("upgrade");
 }
 
+bool ExpectsContinue(const Headers& headers) {
+  return HasToken(headers.Get("expect"), "100-continue");
+}
+
 bool OffersWebSocket(const HttpRequest& request) {
   return request.method == "GET" && HasToken(RequestedUpgrade(request), "websocket");
 }

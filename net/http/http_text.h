@@ -12,6 +12,9 @@ namespace pintle::net {
 // Whether a comma-separated list has `token`, in any case.
 bool HasToken(std::string_view list, std::string_view token);
 
+// The client waits for "100 Continue" before it sends the request's body.
+bool ExpectsContinue(const Headers& headers);
+
 // "Not Found"; "Unknown" for codes we have no name for.
 std::string_view ReasonPhrase(int status);
 

@@ -165,7 +165,7 @@ void Http2Stream::SendHead(std::span<const Http2Field> fields, bool last) {
 }
 
 void Http2Stream::SendContinueIfExpected() {
-  if (!HasToken(request_->headers.Get("expect"), "100-continue")) return;
+  if (!ExpectsContinue(request_->headers)) return;
   session_.connection_.SendContinue(*this);
   session_.host_.RequestFlush();
 }
