@@ -11,11 +11,14 @@
 namespace pintle::server::activity {
 namespace {
 
-std::string EscapeInvisible(std::string_view bytes, std::string_view reserved) {
+// `reserved` are escaped although they are visible, and `kept` stay although they are not.
+std::string EscapeInvisible(std::string_view bytes, std::string_view reserved,
+                            std::string_view kept = "") {
   std::string text;
   while (!bytes.empty()) {
     const bool is_reserved = reserved.find(bytes.front()) != std::string_view::npos;
-    const size_t size = is_reserved ? 0 : base::VisibleCharacterBytes(bytes);
+    size_t size = is_reserved ? 0 : base::VisibleCharacterBytes(bytes);
+    if (kept.find(bytes.front()) != std::string_view::npos) size = 1;
     if (size == 0) absl::StrAppendFormat(&text, "\\x%02x", static_cast<unsigned char>(bytes[0]));
     text.append(bytes.substr(0, size));
     bytes.remove_prefix(std::max<size_t>(size, 1));
@@ -46,5 +49,7 @@ std::string PrintableFromEscaped(const std::string& escaped) {
 }
 
 std::string PrintableMessage(std::string_view text) { return EscapeInvisible(text, ""); }
+
+std::string PrintableLines(std::string_view text) { return EscapeInvisible(text, "", "\n\t"); }
 
 }  // namespace pintle::server::activity

@@ -25,4 +25,7 @@ std::string PrintableFromEscaped(const std::string& escaped);
 // For a text that another process has composed. It leaves the results of Printable unchanged.
 std::string PrintableMessage(std::string_view text);
 
+// The same for a command's own output, which keeps its line breaks and tabs.
+std::string PrintableLines(std::string_view text);
+
 }  // namespace pintle::server::activity

@@ -10,6 +10,7 @@
 #include "base/architecture.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/activity/printable.h"
 #include "server/cli/command/serve.h"
 #include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
@@ -41,8 +42,8 @@ std::string ErrorLines(const absl::Status& status) {
   const std::string advice = base::AdviceOf(status);
   // A member's own errors begin with the name that the caller prints too.
   return keyring::WithoutJoinTokens(
-      WithoutControls(std::string(absl::StripPrefix(status.message(), "pintle: ")) + "\n" +
-                      (advice.empty() ? "" : advice + "\n")));
+      activity::PrintableLines(std::string(absl::StripPrefix(status.message(), "pintle: ")) + "\n" +
+                               (advice.empty() ? "" : advice + "\n")));
 }
 
 int RunMember(const std::vector<std::string>& flags) {

@@ -59,31 +59,15 @@ class UnseenLines {
 
 }  // namespace
 
-std::string WithoutControls(std::string_view text) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    const bool is_c1 =
-        byte == 0xc2 && i + 1 < text.size() && static_cast<unsigned char>(text[i + 1]) < 0xa0;
-    if (is_c1 || (absl::ascii_iscntrl(byte) && byte != '\n' && byte != '\t')) {
-      plain += absl::CHexEscape(std::string(text.substr(i, is_c1 ? 2 : 1)));
-      i += is_c1 ? 1 : 0;
-    } else {
-      plain += text[i];
-    }
-  }
-  return plain;
-}
-
 void Say(const std::string& line) {
   RecordLine("messages", line);
-  const std::string text = WithoutControls(line);
+  const std::string text = activity::PrintableLines(line);
   UnseenLines::OfProcess().Add(STDOUT_FILENO, text);
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
 }
 
 void Note(const std::string& line) {
-  const std::string text = WithoutControls(line);
+  const std::string text = activity::PrintableLines(line);
   UnseenLines::OfProcess().Add(STDERR_FILENO, text);
   std::cerr << text << '\n';
 }

@@ -9,9 +9,8 @@
 
 namespace pintle::server::cli {
 
-// Control characters are escaped, since a message may quote what a client has stored.
-std::string WithoutControls(std::string_view text);
-// A line on the standard output, without controls, and in the report (report.h).
+// A line on the standard output, and in the report (report.h). Invisible characters are escaped,
+// since a message may quote what a client has stored.
 void Say(const std::string& line);
 // A line on the standard error.
 void Note(const std::string& line);
