@@ -4,7 +4,8 @@
 // Above 85% of the limit, a new connection replaces one whose client has not authenticated. Just
 // below the limit, it replaces the newest connection of a client that holds over a sixteenth of
 // all. If there is neither, a connection beyond the limit is closed at once, so that its client
-// goes to another member instead of waiting. Threads: any. Reason: docs/decisions/0013-memory-limits.md.
+// goes to another member instead of waiting. Threads: any. Reason:
+// docs/decisions/0013-memory-limits.md.
 #pragma once
 
 #include <atomic>
