@@ -7,6 +7,8 @@ import subprocess
 import tempfile
 import unittest
 
+from tests.tidy.lint_batches import MAX_FILES, batches_of
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MOVED = "#include <string>\n#include <utility>\nstd::string F(std::string s) {\n  std::string t = std::move(s);\n" \
         "  return s + t;\n}\n"
@@ -43,6 +45,19 @@ class ChecksFire(unittest.TestCase):
         code, out = self.run_on("class GoodName {};\nconstexpr int kLimit = 1;\nint F() {\n"
                                 "  constexpr int kHere = 2;\n  const int there = kHere;\n  return there + kLimit;\n}\n")
         self.assertEqual(code, 0, out)
+
+
+class Batches(unittest.TestCase):
+    def test_only_units_that_cannot_see_each_others_names_are_joined(self):
+        for first, second, is_joined in (("kv", "net", True), ("server::etcd", "server::kube", True), ("kv", "kv2", True),
+                                         ("kv", "kv", False), ("server", "server::kube", False)):
+            batches = batches_of([[first], [second]], lambda name: f"namespace pintle::{name} {{")
+            self.assertEqual(batches, [[[first], [second]]] if is_joined else [[[first]], [[second]]])
+
+    def test_programs_tests_and_large_units_stay_apart(self):
+        texts = {"kv": "namespace kv {", "main": "namespace a {\n}\nint main() {", "tests/unit/b": "namespace b {",
+                 "large": "namespace c {"}
+        self.assertEqual(len(batches_of([["kv"], ["main"], ["tests/unit/b"], ["large"] * MAX_FILES], texts.get)), 4)
 
 
 if __name__ == "__main__":
