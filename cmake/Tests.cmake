@@ -19,6 +19,8 @@ endfunction()
 set(PINTLE_TEST_FLAGS -O0 "SHELL:-U _FORTIFY_SOURCE")
 if(NOT PINTLE_SANITIZER STREQUAL "")
   list(APPEND PINTLE_TEST_FLAGS -DPINTLE_SANITIZED)  # tests/unit/base/rounds.h
+  # Line tables take an eighth of the compile time. A report still names the test, and the lines of the product.
+  list(APPEND PINTLE_TEST_FLAGS -g0)
 endif()
 
 # pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as
@@ -60,8 +62,17 @@ function(pintle_test name)
     math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 3")
   endif()
   pintle_join(files ${name} ${ARG_SOURCES} ${ARG_THREADED} ${ARG_SUPPORT})
-  add_executable(${name} ${files})
-  pintle_compile_as_test(${name})
+  if(PINTLE_SANITIZER STREQUAL "")
+    add_executable(${name} ${files})
+    pintle_compile_as_test(${name})
+  else()
+    # The linker keeps the first copy of a template. In a library, the test's unoptimized copies come after the product's.
+    add_library(${name}_cases STATIC ${files})
+    pintle_compile_as_test(${name}_cases)
+    target_link_libraries(${name}_cases PRIVATE ${ARG_DEPS})
+    add_executable(${name} ${PINTLE_EMPTY_SOURCE})
+    target_link_libraries(${name} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${name}_cases>")
+  endif()
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest_main)
   if(TARGET unlisted_threads)
     target_link_libraries(${name} PRIVATE unlisted_threads)
