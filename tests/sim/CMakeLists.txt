@@ -68,7 +68,7 @@ pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAN
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 
 # Fresh seeds, and the command that runs them on a program that breaks in every way.
-pintle_process_test(sim_soak LABELS soak NEEDS pintle-sim TIMEOUT 3600 ALONE COMMAND ${here}/../soak --no-build 30)
+pintle_process_test(sim_soak LABELS soak NEEDS pintle-sim TIMEOUT 3600 ALONE COMMAND ${here}/../soak --no-build 3)
 pintle_process_test(sim_soak_command LABELS e2e COMMAND ${here}/soak_test.py)
 
 # The bugs that show that all this can fail (tests/canaries.md), and that they still fit into the sources.

@@ -5,6 +5,7 @@ pintle_process_test(lint_python LABELS lint COMMAND ${here}/lint_python)
 pintle_process_test(clang_tidy_rules_can_fail LABELS lint COMMAND ${PINTLE_PYTHON} ${here}/clang_tidy_test.py)
 pintle_process_test(clang_tidy_of_new_files LABELS lint TIMEOUT 3000 COMMAND ${here}/clang_tidy)
 set_tests_properties(clang_tidy_of_new_files PROPERTIES PROCESSORS 2)
+pintle_process_test(ci_full LABELS lint COMMAND ${PINTLE_PYTHON} ${here}/full_test.py)
 if(PINTLE_BENCH)  # the other presets lack most tests
   pintle_process_test(test_lists LABELS lint COMMAND ${PINTLE_PYTHON} ${here}/lists_test.py)
 endif()

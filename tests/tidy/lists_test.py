@@ -1,11 +1,10 @@
-"""Every test is run by .ci/run or by a part of .ci/full, and .ci/full chooses and reports its parts correctly."""
+"""Every test is run by .ci/run or by a part of .ci/full."""
 
 import ast
 import functools
 import json
 import os
 import re
-import shutil
 import tomllib
 import unittest
 from fnmatch import fnmatchcase
@@ -20,7 +19,8 @@ PATTERNS = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values
 FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
-TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/lib/fetch-go",
+TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py",
+         "tests/tidy/lint_batches.py", "tests/lib/fetch-go",
          "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/lib/fetch-prometheus",
          "tests/cost/api_cost.py", "tests/cost/cluster_cost.py", "tests/cost/watch_memory.py",
          "tests/upstream/patroni/fetch"}
@@ -63,6 +63,9 @@ class EveryTestIsListed(unittest.TestCase):
     def test_the_lists_name_exactly_the_labels_that_exist(self):
         self.assertEqual(set().union(*self.labels.values()), self.listed)
 
+    def test_the_budgets_of_the_parts_add_up_to_three_hours(self):
+        self.assertLessEqual(sum(part["minutes"] for part in TABLE["parts"].values()), 180)
+
     def test_every_script_is_an_entry(self):
         commands = {os.path.normpath(word) for entry in self.entries for word in entry.get("command", [])}
         scripts = {path for path in FILES if path.startswith("tests/") and (
@@ -95,73 +98,6 @@ class EveryTestIsListed(unittest.TestCase):
                 missed |= {(part, path) for path in used
                            if matches(path, PATTERNS) and not matches(path, TABLE["parts"][part]["paths"])}
         self.assertFalse(sorted(missed))
-
-
-class FullCheck(unittest.TestCase):
-    """.ci/full in a repository of its own, whose tests/run writes the report that `outcomes` has for the label."""
-
-    def setUp(self):
-        self.root = Path(temporary_directory(self.addCleanup))
-        shutil.copytree(f"{ROOT}/.ci", self.root / ".ci")
-        self.write(".gitignore", "build\noutcomes\n")
-        self.write("tests/run", '#!/bin/sh\ncd "${0%/*}/.."; mkdir -p build/$2\n'
-                                'cp outcomes/$4 build/$2/tests-$4.xml && ! grep -q fail outcomes/$4\n').chmod(0o755)
-        self.write("deploy/chart/values.yaml", "old")
-        self.git("init")
-        self.git("add", ".")
-        self.git("commit", "-m", "first")
-
-    def git(self, *arguments):
-        run("git", "-c", "user.name=test", "-c", "user.email=test@example.com", *arguments, cwd=self.root)
-
-    def write(self, name, text=""):
-        path = self.root / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-        return path
-
-    def report(self, part, *statuses):
-        cases = "".join(f'<testcase name="{part}_{i}" status="{status}"/>' for i, status in enumerate(statuses))
-        self.write(f"outcomes/{part}", f"<testsuite>{cases}</testsuite>")
-
-    def full(self, *arguments):
-        return run(self.root / ".ci/full", *arguments, check=False)
-
-    def chosen(self, commit="HEAD"):
-        return [line.split()[0] for line in self.full("--list", "--since", commit).stdout.splitlines()]
-
-    def test_changes_choose_the_parts(self):
-        self.write("server/process/webui/README.md")
-        self.assertEqual(self.chosen(), [])
-        self.write("docs/backup.md")
-        self.assertEqual(self.chosen(), ["guides"])
-        self.git("mv", "deploy/chart/values.yaml", "LICENSE")
-        self.git("commit", "-m", "second")
-        self.assertEqual(self.chosen("HEAD~"), ["slow", "guides", "chart"])
-
-    def test_an_unknown_file_calls_for_every_part(self):
-        self.write("something/new.cc")
-        self.assertEqual(self.chosen(), list(TABLE["parts"]))
-
-    def test_bad_arguments_run_nothing(self):
-        for arguments in (["nothing"], ["--since", "nothing"], ["--since", ""], ["--since", "HEAD", "sim"]):
-            self.assertEqual(self.full(*arguments).returncode, 2, arguments)
-        self.assertFalse((self.root / "build").exists())
-
-    def test_one_part_passes(self):
-        self.report("threaded", "run", "run")
-        done = self.full("threaded")
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (0, "2 passed, 0 failed"))
-
-    def test_a_failure_a_skip_and_a_broken_build_fail_their_parts_and_stop_no_other(self):
-        self.report("unit", "run", "fail")
-        self.report("etcd", "notrun")
-        self.write("build/release/tests-sim.xml", '<testsuite><testcase name="of an earlier run" status="run"/></testsuite>')
-        self.report("fuzz", "run")
-        done = self.full("unit", "etcd", "sim", "fuzz")
-        self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stdout, r"unit .*FAILED: unit_1 \(failed\)\n.*etcd .*FAILED: etcd_0 \(not run\)\n"
-                                      r".*sim .*FAILED: tests/run ended with status 1.*\n.*fuzz .*ok\n2 passed, 3 failed\n$")
 
 
 if __name__ == "__main__":
