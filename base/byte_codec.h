@@ -66,6 +66,7 @@ class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
 
+  bool TakeByte(uint8_t& value);
   bool TakeFixed32(uint32_t& value);
   bool TakeFixed64(uint64_t& value);
   bool TakeBigEndian64(uint64_t& value);
@@ -95,6 +96,13 @@ inline bool ByteReader::TakeBytes(size_t count, std::string_view& value) {
   if (!ok_ || rest_.size() < count) return Fail();
   value = {rest_.data(), count};
   rest_.remove_prefix(count);
+  return true;
+}
+
+inline bool ByteReader::TakeByte(uint8_t& value) {
+  std::string_view bytes;
+  if (!TakeBytes(1, bytes)) return false;
+  value = static_cast<uint8_t>(bytes[0]);
   return true;
 }
 

@@ -84,7 +84,6 @@ json BurstJson(const ClientTable::Burst& burst, Clock::time_point now) {
 void AddBursts(const NamedReports& reports, json& top) {
   std::multimap<double, json, std::greater<>> by_weight;
   for (const auto& [member, report] : reports) {
-    if (!report->contains("bursts")) continue;  // release 1.2.0
     for (const json& row : report->at("bursts")) {
       const double weight =
           row.at("requests").get<double>() + row.at("bytes").get<double>() / kBytesPerRequest;

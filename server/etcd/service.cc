@@ -7,7 +7,6 @@
 #include "server/etcd/cluster/backup_receipt.h"
 #include "server/replica/author.h"
 #include "server/replica/errors.h"
-#include "server/replica/feature_level.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -39,8 +38,8 @@ bool IsUtf8(std::string_view text) {
 }
 
 // Empty: there is nothing to record.
-std::string AuthorNoteOf(const Service& service, const kv::auth::Caller& caller,
-                         replica::RequestKind kind, const net::GrpcCall& call) {
+std::string AuthorNoteOf(const kv::auth::Caller& caller, replica::RequestKind kind,
+                         const net::GrpcCall& call) {
   using enum replica::RequestKind;
   using Source = replica::Author::Source;
   if (kind != kPut && kind != kDeleteRange && kind != kTxn && kind != kLeaseRevoke) return "";
@@ -51,9 +50,7 @@ std::string AuthorNoteOf(const Service& service, const kv::auth::Caller& caller,
       .session = metadata.Get(replica::kSessionHeader),
       .source = kind == kLeaseRevoke ? Source::kLeaseRevocation : Source::kEtcdApi};
   const std::string_view name = author.user.empty() ? author.certificate : author.user;
-  if ((name.empty() && author.session.empty() && kind != kLeaseRevoke) ||
-      service.member.feature_level() < replica::kEpochsLevel)
-    return "";
+  if (name.empty() && author.session.empty() && kind != kLeaseRevoke) return "";
   author.agent = metadata.Get("user-agent");
   author.command = metadata.Get(replica::kCommandHeader);
   // Nothing proves that name, so a client with a name of its own must not blame another.
@@ -164,8 +161,7 @@ void ProposeThen(const Service& service, replica::RequestKind kind, std::string_
 void ProposeAs(const Service& service, const kv::auth::Caller& caller, replica::RequestKind kind,
                std::string_view body, std::shared_ptr<net::GrpcCall> call, UseApplied use) {
   call->trace().waits_for_cluster = call->trace().writes = true;
-  const std::string note =
-      service.options.records_authors ? AuthorNoteOf(service, caller, kind, *call) : "";
+  const std::string note = service.options.records_authors ? AuthorNoteOf(caller, kind, *call) : "";
   std::string noted;
   // An empty note keeps a field of the client's from passing for one.
   if (std::string_view sent = body; !note.empty() || !replica::TakeAuthorNote(sent).empty())

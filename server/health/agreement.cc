@@ -47,9 +47,9 @@ void CompareReleases(const Survey& survey, std::vector<Finding>& found) {
     found.push_back(Problem(
         kinds::kReleaseTooOld,
         absl::StrCat("the release of ", absl::StrJoin(too_old, ", "),
-                     " is older than 1.2.0, and cannot be in one cluster with 1.3.0 or later (",
+                     " is older than 1.3.0, and cannot be in one cluster with 1.4.0 or later (",
                      GroupsText(releases), ")"),
-        "Upgrade those members to 1.2.0 first, or stop all members and upgrade them together."));
+        "Upgrade those members to 1.3.0 first, or stop all members and upgrade them together."));
   } else if (releases.size() > 1) {
     found.push_back(Warning(
         kinds::kReleasesDiffer,

@@ -88,7 +88,7 @@ absl::Status CheckReleasesAllowJoin(const Survey& survey, const MemberReport* ol
     if (&report == old || !report.facts || !report.facts->is_too_old()) continue;
     return Obstacle(absl::StrCat(report.label(), " runs release ", report.facts->ReleaseText(),
                                  ", to which a member of this release cannot connect"),
-                    "Upgrade the cluster to 1.2.0 or later first.");
+                    "Upgrade the cluster to 1.3.0 or later first.");
   }
   return absl::OkStatus();
 }

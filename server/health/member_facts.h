@@ -99,8 +99,10 @@ struct MemberFacts {
   std::optional<std::string> member_list{};  // only on the client port: a MemberList in base64
 
   std::string ReleaseText() const { return release.empty() ? "before 1.0.0" : release; }
-  // Its release is older than 1.2.0, so a member of this one does not connect to it.
-  bool is_too_old() const { return !details || release.starts_with("1.1."); }
+  // Its release is older than 1.3.0, so a member of this one does not connect to it.
+  bool is_too_old() const {
+    return !details || release.starts_with("1.1.") || release.starts_with("1.2.");
+  }
 };
 
 nlohmann::json ArchiveJson(const archive::Report& report);

@@ -121,14 +121,14 @@ pintle_sources(pintle_member
     damage/scrubber.cc
     integrity/abstention.cc
     lineage/epoch_chain.cc
+    membership/fixed_layouts.cc
     membership/member_codec.cc
     membership/timeline.cc
-    previous_release/fixed_layouts.cc
     previous_release/history.cc
     peers/asio_peer_processes.cc
+    peers/fixed_hello.cc
     peers/peer_codec.cc
     peers/peer_processes.cc
-    previous_release/peer_protocol.cc
     previous_release/timeline_writes.cc
     time/median_clock.cc
     workers/level_keeper.cc)

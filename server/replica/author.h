@@ -31,7 +31,7 @@ inline constexpr char kCommandHeader[] = "kubectl-command";
 // On the etcd port, the person who runs a command with root's credentials.
 inline constexpr char kOperatorHeader[] = "pintle-operator";
 
-// It cuts each field to a limit. A user alone is encoded as its name, as release 1.2.0 has it.
+// It cuts each field to a limit. A user alone is encoded as its name.
 std::string EncodeAuthor(const Author& author);
 // The result refers to `encoded`.
 Author DecodeAuthor(std::string_view encoded);

@@ -1,11 +1,12 @@
-// Feature levels: how members of two releases share a cluster (docs/decisions/0012-feature-level.md).
+// Feature levels: how members of two releases share a cluster
+// (docs/decisions/0012-feature-level.md).
 //
 // The cluster has one level, which is replicated and never falls. It says which log entries and
 // stored formats are in use, so a binary that supports only a lower one cannot be a member. A new
 // cluster starts at kFeatureLevel; workers/level_keeper.h raises the level of an upgraded one.
 //
-//   0 to 4  are found in old data, and for a moment after a restore or a migration
-//   5       is the highest that release 1.2.0 supports, although it leaves its own clusters at 4
+//   0 to 5  are found only in old data, and for a moment after a restore or a migration. A member
+//           replays their entries, but serves no client until the cluster has risen to 6.
 //   6       has protobuf for the member list and its changes, WAL format 3 (reused files), epochs,
 //           the journal, the space record, and archive format 2
 //
@@ -21,10 +22,12 @@ namespace pintle::server::replica {
 
 // The highest level that this binary supports.
 inline constexpr uint32_t kFeatureLevel = 6;
-// An upgraded cluster moves to this level at once, and stays there while the previous release may
-// return. At level 4, a hold would make release 1.2.0 hide the kinds of Kubernetes 1.37.
-inline constexpr uint32_t kRollbackFeatureLevel = 5;
+// The lowest level at which it serves. A cluster below it rises with its first leader, even if
+// held.
+inline constexpr uint32_t kLowestFeatureLevel = 6;
+// The levels that brought epochs, and protobuf records. Apply needs them to replay an old log.
 inline constexpr uint32_t kEpochsLevel = 6;
+inline constexpr uint32_t kTypedStateLevel = 6;
 
 // The part of the replicated state that backups and archives carry over into a restored cluster.
 struct ClusterLevel {

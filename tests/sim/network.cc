@@ -23,12 +23,6 @@ using server::replica::PeerTransport;
 
 namespace {
 
-// Some pairs of members use protocol 2, as if one of the two were of the previous release.
-uint32_t ProtocolBetween(VirtualNetwork::Place one, VirtualNetwork::Place other) {
-  return (one + other) % 2 == 0 ? server::replica::kLowestPeerProtocol
-                                : server::replica::kHighestPeerProtocol;
-}
-
 server::replica::Frame FrameIn(const std::string& bytes) {
   server::replica::Frame frame;
   PINTLE_CHECK(TakeFrame(bytes, bytes.size(), frame) == server::replica::FrameCheck::kWhole,
@@ -36,12 +30,8 @@ server::replica::Frame FrameIn(const std::string& bytes) {
   return frame;
 }
 
-pintlepb::PeerMessage OverTheWire(const pintlepb::PeerMessage& sent, VirtualNetwork::Place from,
-                                  VirtualNetwork::Place to) {
-  // That release does not tell its time, and the clusters here must get a median.
-  const bool is_new = sent.request().has_clock() || sent.response().has_clock();
-  const std::string bytes = server::replica::EncodeFrame(
-      sent, is_new ? server::replica::kHighestPeerProtocol : ProtocolBetween(from, to));
+pintlepb::PeerMessage OverTheWire(const pintlepb::PeerMessage& sent) {
+  const std::string bytes = server::replica::EncodeFrame(sent);
   pintlepb::PeerMessage received;
   PINTLE_CHECK(DecodeFrame(FrameIn(bytes), received), "a peer cannot decode a message");
   return received;
@@ -79,6 +69,7 @@ class VirtualNetwork::Transport final : public PeerTransport {
   void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request, absl::Duration timeout,
            AskDone done) override;
   Stats stats() const override;
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override;
   absl::Time now() const { return absl::UnixEpoch() + network.events_.now(); }
 
   VirtualNetwork& network;
@@ -110,15 +101,20 @@ PeerTransport::Stats VirtualNetwork::Transport::stats() const {
     if (peer.id != id)
       stats.link_errors[peer.id.value()] = network.LinkError(*network.attached_.at(place), peer.id);
   }
-  for (const Place other : heard) {
-    const Transport* const peer = network.ProcessAt(other);
-    const auto link =
-        peer == nullptr ? stats.link_errors.end() : stats.link_errors.find(peer->id.value());
-    if (link != stats.link_errors.end() && link->second.empty())
-      stats.feature_levels[link->first] = peer->self.feature_level;
-  }
   stats.clones = processes.CloneSources(now());
   return stats;
+}
+
+std::map<uint64_t, uint32_t> VirtualNetwork::Transport::ConnectedLevels() const {
+  const std::map<uint64_t, std::string> errors = stats().link_errors;
+  std::map<uint64_t, uint32_t> levels;
+  for (const Place other : heard) {
+    const Transport* const peer = network.ProcessAt(other);
+    const auto link = peer == nullptr ? errors.end() : errors.find(peer->id.value());
+    if (link != errors.end() && link->second.empty())
+      levels[link->first] = peer->self.feature_level;
+  }
+  return levels;
 }
 
 // In PeerLink's words.
@@ -345,9 +341,7 @@ server::replica::MemberListResponse VirtualNetwork::AskMembers(Place place,
   if (listener == listeners_.end()) return {};
   const Transport* const process = ProcessAt(listener->second);
   if (process == nullptr || IsCut(place, process->place) || IsCut(process->place, place)) return {};
-  const std::string request = server::replica::EncodeMemberListRequest();
-  const std::string bytes =
-      EncodeMemberListResponse(process->handler->OnMemberListRequest(), FrameIn(request).body);
+  const std::string bytes = EncodeMemberListResponse(process->handler->OnMemberListRequest());
   server::replica::MemberListResponse response;
   PINTLE_CHECK(DecodeMemberListResponse(FrameIn(bytes), response), "a member list is malformed");
   return response;
@@ -469,7 +463,7 @@ void VirtualNetwork::Transport::Ask(raft::MemberId peer, const pintlepb::PeerReq
   if (net.IsCut(place, to) || net.random_.Chance(net.faults_.loss)) return;
   pintlepb::PeerMessage sent;
   *sent.mutable_request() = request;
-  const pintlepb::PeerRequest question = OverTheWire(sent, place, to).request();
+  const pintlepb::PeerRequest question = OverTheWire(sent).request();
   net.events_.After(net.DelayOf(place, to), [&net, from = place, to, question, finish] {
     Transport* const process = net.ProcessAt(to);
     if (process == nullptr || net.IsCut(to, from) || !net.IsHeard(from, *process)) {
@@ -481,9 +475,8 @@ void VirtualNetwork::Transport::Ask(raft::MemberId peer, const pintlepb::PeerReq
         pintlepb::PeerMessage answer;
         *answer.mutable_response() = response;
         answer.mutable_response()->set_id(id);
-        net.events_.After(net.DelayOf(to, from), [finish, got = OverTheWire(answer, to, from)] {
-          finish(&got.response());
-        });
+        net.events_.After(net.DelayOf(to, from),
+                          [finish, got = OverTheWire(answer)] { finish(&got.response()); });
       });
     });
   });

@@ -71,7 +71,6 @@ struct Settings {
   // Members watch free space, and trim and bound their logs, at tiny thresholds.
   bool manages_space = false;
   bool archives = false;
-  absl::Duration rollback_window = absl::Seconds(2);  // after which the feature level rises
   // No fault atlas limits the damage, so a member may be unable to start. Members do not report
   // their history either: reading it would reveal all damage at once.
   bool unlimited_damage = false;

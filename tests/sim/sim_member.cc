@@ -34,7 +34,6 @@ double RateOf(SimRandom& random, double drift) {
 // So that a run of seconds and kilobytes reaches what takes a real member hours and gigabytes.
 void ScaleDown(const Settings& settings, MemberOptions& options) {
   options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
-  options.rollback_window = settings.rollback_window;
   options.wal.first_segment_bytes = settings.first_segment_bytes;
   options.wal.sector_bytes = VirtualDisk::kSectorBytes;
   options.wal.largest_segment_bytes = settings.largest_segment_bytes;
@@ -124,8 +123,6 @@ MemberOptions SimMember::Options() {
   for (size_t i = 0; i < settings_.members; ++i) options.founders.push_back(i + 1);
   options.peer_urls = {advertised_url_.empty() ? start_.url : advertised_url_};
   options.name = name_;
-  // Half of the clusters begin as after an upgrade, so that their level rises amid the faults.
-  if (settings_.seed % 2 == 1) options.founding_level = server::replica::kRollbackFeatureLevel;
   options.avoid_leadership = settings_.AvoidsLeadership(place_);
   options.force_new_cluster = options.raise_revision = std::exchange(recovers_, false);
   options.data_dir = kDataDir;

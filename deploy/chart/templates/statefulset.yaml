@@ -60,8 +60,8 @@ spec:
       {{- if and (include "pintle.mayFound" . | eq "true") $restore.from (not $restore.id) }}
       initContainers:
       - name: restore
-        command: {{ concat (list "pintle" "snapshot" "restore" $restore.from "--if-new") (include "pintle.restoreFlags" . | fromJsonArray) | toJson }}
-        {{- include "pintle.memberContainer" (list . (dict "PINTLE_STATEFUL_SET" $name "PINTLE_WAIT_FOR_MEMBERS" "true")) | nindent 8 }}
+        command: {{ concat (list "pintle" "snapshot" "restore" $restore.from "--if-new" "--wait-for-members") (include "pintle.restoreFlags" . | fromJsonArray) | toJson }}
+        {{- include "pintle.memberContainer" (list . (dict "PINTLE_STATEFUL_SET" $name)) | nindent 8 }}
       {{- end }}
       containers:
       - name: pintle

@@ -77,10 +77,7 @@ absl::Status SendReceipt(Client& client, const BackupPlace& place, absl::Time ta
   }
   google::protobuf::Int64Value seconds;
   seconds.set_value(absl::ToUnixSeconds(taken));
-  const absl::Status sent =
-      client.Call<google::protobuf::BoolValue>(etcd::kBackupReceiptMethod, seconds).status();
-  // Release 1.2.0 has counted the backup already.
-  return absl::IsUnimplemented(sent) ? absl::OkStatus() : sent;
+  return client.Call<google::protobuf::BoolValue>(etcd::kBackupReceiptMethod, seconds).status();
 }
 
 // nullopt: it is etcd.

@@ -76,15 +76,13 @@ json WithRoles(json members) {
   return members;
 }
 
-// Release 1.2.0 reports no bursts.
 TableRows BurstsTable(const json& top) {
-  return TableOf(WithClientNames(top.value("bursts", json::array())),
-                 {{"EARLIER BURSTS", "client", AsText},
-                  {"REQUESTS", "requests", AsCount},
-                  {"BYTES", "bytes", AsBytes},
-                  {"ON", "member", AsText},
-                  {"AGO", "ageSeconds", AsAge},
-                  {"A REQUEST", "request", AsText}});
+  return TableOf(WithClientNames(top.at("bursts")), {{"EARLIER BURSTS", "client", AsText},
+                                                     {"REQUESTS", "requests", AsCount},
+                                                     {"BYTES", "bytes", AsBytes},
+                                                     {"ON", "member", AsText},
+                                                     {"AGO", "ageSeconds", AsAge},
+                                                     {"A REQUEST", "request", AsText}});
 }
 
 // The first has a row for each member, and is never shortened.

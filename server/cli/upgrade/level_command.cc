@@ -13,7 +13,6 @@
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/status/upgrade_state.h"
 #include "server/etcd/cluster/downgrade.h"
-#include "server/replica/feature_level.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -70,12 +69,6 @@ absl::Status RaiseLevelNow(Client& client) {
 absl::StatusOr<Plan> PlanHold(const Installation& member, const Connector& connector, bool holds) {
   PINTLE_ASSIGN_OR_RETURN(const SurveyedUpgrade now, SurveyUpgrade(member, connector));
   if (holds) PINTLE_RETURN_IF_ERROR(CheckCanHold(now.state));
-  // A hold at a lower level would make the previous release hide kinds and drop fields.
-  if (holds && now.state.level < replica::kRollbackFeatureLevel &&
-      now.state.obstacles.size() == now.survey.members.size()) {
-    return Obstacle("no member runs this release yet, so there is nothing to hold",
-                    "Upgrade a member first. The level rises only 24 hours after the last one.");
-  }
   PINTLE_ASSIGN_OR_RETURN(const AdminClient client, ConnectAsRoot(connector, now.survey, 0));
   if (now.state.is_held == holds) return Plan{.notes = {now.state.Text()}};
   const auto run = [client, member, connector, holds]() -> absl::Status {

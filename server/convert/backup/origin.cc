@@ -1,5 +1,7 @@
 #include "server/convert/backup/origin.h"
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
@@ -78,10 +80,12 @@ absl::StatusOr<replica::ClusterLevel> LevelToRestore(const BoltReader& database)
     source = {.level = replica::kFeatureLevel};
     return absl::OkStatus();
   }));
-  // Release 1.2.0 restores at level 0, and its members reject a peer whose restored store differs.
-  // With a hold it differs anyway, and 1.2.0 could not cancel the hold at that level.
-  const uint32_t lower = source.downgrade_target.empty() ? 0 : replica::kRollbackFeatureLevel;
-  source.level = source.level >= replica::kFeatureLevel ? replica::kFeatureLevel : lower;
+  // Release 1.3.0 restores an older backup at level 0, or at 5 if it has a hold. This one must
+  // write the same store, because members reject a peer whose restored store differs.
+  constexpr uint32_t kLevelOfHeldBackup = 5;
+  if (source.level < replica::kLowestFeatureLevel)
+    source.level = source.downgrade_target.empty() ? 0 : kLevelOfHeldBackup;
+  source.level = std::min(source.level, replica::kFeatureLevel);
   return source;
 }
 

@@ -43,8 +43,8 @@ absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
                                          const kv::BackendReader& content, uint64_t index);
 // nullopt: etcd or release 1.0.0 has written the file.
 absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& database);
-// What a store that is restored from the file starts with. etcd's backup founds a new cluster. From
-// level 0, the members move to kRollbackFeatureLevel as soon as they run.
+// What a store that is restored from the file starts with. etcd's backup founds a new cluster. A
+// level below kLowestFeatureLevel rises with the first leader.
 absl::StatusOr<replica::ClusterLevel> LevelToRestore(const BoltReader& database);
 
 }  // namespace pintle::server::backup

@@ -46,6 +46,7 @@ class NoPeers final : public replica::PeerTransport {
     done(nullptr);
   }
   Stats stats() const override { return {}; }
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override { return {}; }
 };
 
 }  // namespace pintle::server::offline

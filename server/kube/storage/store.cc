@@ -66,10 +66,8 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done, const replica:
     const absl::Status allowed = plaintext_guard_.Check(put.key, [this] { return member_.view(); });
     if (!allowed.ok()) return done(allowed);
   }
-  // Release 1.2.0 would take all of it for the user's name.
-  const bool has_details = !author.user.empty() && member_.feature_level() >= replica::kEpochsLevel;
-  const std::string note =
-      replica::EncodeAuthor(has_details ? author : replica::Author{.user = author.user});
+  // A write without a user is the server's own, and gets no note.
+  const std::string note = replica::EncodeAuthor(author.user.empty() ? replica::Author() : author);
   const absl::StatusOr<std::string> encoded =
       rules == nullptr ? EncodeTxn(txn, note) : EncodeEncrypted(txn, note, *rules);
   if (!encoded.ok()) return done(encoded.status());

@@ -253,7 +253,6 @@ void Applier::ApplyToCluster(const ClusterRequest& request, raft::EntryId id) {
   if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body, id.index);
   if (kind == RequestKind::kInitialMembers || kind == RequestKind::kFirstMembers)
     return deps_.cluster.Begin(request);
-  if (kind == RequestKind::kFeatureLevelRise) deps_.space_record.Load();  // drops local decisions
   if (kind == RequestKind::kFeatureLevelRise || kind == RequestKind::kFeatureLevel)
     return deps_.cluster.RaiseFeatureLevel(request);
   if (kind == RequestKind::kSpaceRecord) return deps_.space_record.Apply(body);

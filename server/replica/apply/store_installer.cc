@@ -37,7 +37,7 @@ absl::Status StoreInstaller::InstallSnapshot(ReceivedStore received) {
   deps_.proposals.SentMayBeApplied();
   if (restored_) restored_(received.meta);
   if (deps_.lifecycle.state() == MemberState::kCatchingUp)
-    deps_.lifecycle.Applied(index, deps_.peers.HasJoined());
+    deps_.lifecycle.Applied(index, deps_.peers.HasJoined(), deps_.cluster.AwaitsRise());
   deps_.loop_mailbox.Restored(received.meta, deps_.apply_progress.BeginEpoch(index));
   const kv::Store& store = deps_.store.store();
   for (auto& done : deps_.reads.Applied(index)) done(store.view());

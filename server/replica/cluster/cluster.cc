@@ -314,6 +314,11 @@ bool Cluster::recorded() const {
   return recorded_;
 }
 
+bool Cluster::AwaitsRise() const {
+  const std::lock_guard lock(mutex_);
+  return recorded_ && list_->feature_level < kLowestFeatureLevel;
+}
+
 bool Cluster::taking_over() const {
   const std::lock_guard lock(mutex_);
   return taking_over_;

@@ -70,6 +70,8 @@ class Cluster {
   std::shared_ptr<const MemberList> list() const;
   // The store holds the list.
   bool recorded() const;
+  // The list is below kLowestFeatureLevel, so the member must not serve clients yet.
+  bool AwaitsRise() const;
   std::vector<ClusterMember> members() const { return list()->members; }  // sorted by id
   std::vector<raft::MemberId> voters() const;
   std::shared_ptr<const Timeline> timeline() const;

@@ -1,7 +1,7 @@
 #include "server/replica/core/cluster_requests.h"
 
 #include "proto/pintle/state.pb.h"
-#include "server/replica/previous_release/fixed_layouts.h"
+#include "server/replica/membership/fixed_layouts.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -19,21 +19,16 @@ std::string EncodeTypedMemberList(const MemberList& list) {
 }  // namespace
 
 ClusterRequest InitialMembersRequest(const MemberList& list) {
-  if (list.feature_level < kTypedStateLevel)
-    return {RequestKind::kFirstMembers, EncodeFixedMemberList(list)};
   return {RequestKind::kInitialMembers, EncodeTypedMemberList(list)};
 }
 
-ClusterRequest MemberChangeRequest(const MemberChange& change, uint32_t level) {
-  if (level < kTypedStateLevel)
-    return {RequestKind::kMemberChange, EncodeFixedMemberChange(change)};
+ClusterRequest MemberChangeRequest(const MemberChange& change) {
   pintlepb::MemberChange message;
   ToProto(change, message);
   return {RequestKind::kMembershipChange, message.SerializeAsString()};
 }
 
-ClusterRequest MigrationEndRequest(const kv::auth::AuthState& auth, uint32_t level) {
-  if (level < kTypedStateLevel) return {RequestKind::kTakenOver, EncodeFixedPasswords(auth, level)};
+ClusterRequest MigrationEndRequest(const kv::auth::AuthState& auth) {
   pintlepb::MigrationEnd message;
   for (const auto& [name, user] : auth.users()) {
     if (user->no_password || user->password_hash.empty()) continue;
@@ -45,7 +40,6 @@ ClusterRequest MigrationEndRequest(const kv::auth::AuthState& auth, uint32_t lev
 }
 
 ClusterRequest FeatureLevelRequest(uint32_t level) {
-  if (level < kTypedStateLevel) return {RequestKind::kFeatureLevel, EncodeFixedFeatureLevel(level)};
   pintlepb::FeatureLevelRise message;
   message.set_level(level);
   return {RequestKind::kFeatureLevelRise, message.SerializeAsString()};

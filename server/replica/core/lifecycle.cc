@@ -128,7 +128,7 @@ void Lifecycle::Opened(const Start& start) {
   Enter(start.rebuilds_store ? MemberState::kRepairing : MemberState::kCatchingUp);
 }
 
-void Lifecycle::Applied(raft::Index index, bool has_joined) {
+void Lifecycle::Applied(raft::Index index, bool has_joined, bool awaits_rise) {
   {
     const base::MutexLock lock(mutex_);
     if (state() != MemberState::kCatchingUp) return;
@@ -136,7 +136,7 @@ void Lifecycle::Applied(raft::Index index, bool has_joined) {
     if (has_joined && index >= start_.commit_index) has_copy_ = true;
     if (index > raft::Index{}) status_is_public_ = false;
     const std::optional<raft::Index> last = start_.sole_voter_last_index;
-    if (last && index >= *last) WasInStep(clock_.Now());
+    if (last && index >= *last && !awaits_rise) WasInStep(clock_.Now());
   }
   ReleaseWaiters();
 }

@@ -62,7 +62,8 @@ class Lifecycle {
   };
   void Opened(const Start& start);
   // Only needed while catching up. `has_joined`: the store records this member's own first start.
-  void Applied(raft::Index index, bool has_joined);
+  // `awaits_rise`: its feature level is too low to serve, even for a sole voter.
+  void Applied(raft::Index index, bool has_joined, bool awaits_rise = false);
   void Tick(bool has_leader);
 
   struct Round {

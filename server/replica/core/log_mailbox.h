@@ -23,8 +23,6 @@ class LogMailbox {
   void DropBefore(raft::Index first_kept) {
     first_kept_.store(first_kept.value(), std::memory_order_relaxed);
   }
-  // The previous release will not open this WAL again (Wal::AllowLeftovers).
-  void AllowLeftovers() { allows_leftovers_.store(true, std::memory_order_relaxed); }
   // Truncates without waiting for a write.
   void DropNow() { queue_.Push({}); }
 
@@ -36,13 +34,11 @@ class LogMailbox {
   raft::Index first_kept() const {
     return raft::Index(first_kept_.load(std::memory_order_relaxed));
   }
-  bool allows_leftovers() const { return allows_leftovers_.load(std::memory_order_relaxed); }
   void set_waits_for_room(bool waits) { waits_for_room_ = waits; }
 
  private:
   BatchQueue<PersistJob> queue_;
   std::atomic<uint64_t> first_kept_ = 0;
-  std::atomic<bool> allows_leftovers_ = false;
   std::atomic<bool> waits_for_room_ = false;
 };
 

@@ -23,11 +23,10 @@ void LogProposer::Submit(const kv::auth::Caller& caller, RequestKind kind, std::
   if (IsRejected(result)) done(ErrOfRejected(result));
 }
 
-void LogProposer::ProposeMemberChange(MemberChange change, uint32_t feature_level,
-                                      ProposeDone done) {
+void LogProposer::ProposeMemberChange(MemberChange change, ProposeDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   const uint64_t id = deps_.proposals.NewId();
-  const ClusterRequest request = MemberChangeRequest(change, feature_level);
+  const ClusterRequest request = MemberChangeRequest(change);
   const raft::Payload payload = EncodeProposal(id, request.kind, request.body);
   const absl::Time deadline = deps_.clock.Now() + deps_.request_timeout;
   const Intake result = deps_.proposals.AddOnce(id, payload->size(), deadline, done);

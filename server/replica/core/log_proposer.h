@@ -35,7 +35,7 @@ class LogProposer final : public Proposer {
               ProposeDone done);
   void ProposeInternal(RequestKind kind, const std::string& body, ProposeDone done) override;
   // Fails unless this member leads.
-  void ProposeMemberChange(MemberChange change, uint32_t feature_level, ProposeDone done);
+  void ProposeMemberChange(MemberChange change, ProposeDone done);
   // For an entry that the leader appends itself, and that nothing waits for.
   raft::Payload NewPayload(RequestKind kind, std::string_view body);
   raft::Payload NewPayload(const ClusterRequest& request) {

@@ -67,8 +67,7 @@ struct MemberOptions {
 
   std::string data_dir;
   std::string wal_dir;  // where the log lies; empty: in the data-dir (log_place.h)
-  uint32_t feature_level = kFeatureLevel;   // the highest that this member knows
-  uint32_t founding_level = kFeatureLevel;  // of a cluster that it founds
+  uint32_t feature_level = kFeatureLevel;  // the highest that this member knows
   // How long an upgraded cluster runs before its level rises (workers/level_keeper.h).
   absl::Duration rollback_window = absl::Hours(24);
   bool strict_reconfig_check = true;

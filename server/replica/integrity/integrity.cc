@@ -14,7 +14,7 @@ namespace {
 
 constexpr absl::Duration kCheckedLately = absl::Minutes(10);
 constexpr absl::Duration kTakeBackAfter = absl::Seconds(3);
-// In a status. Protocol 2 allows 16, and needs two of them for flags.
+// In a status. A peer accepts up to 16 (peers/peer_codec.cc).
 constexpr size_t kMaxReportedHashes = 14;
 constexpr size_t kMaxReportedContentHashes = 2;
 

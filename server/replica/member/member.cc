@@ -44,7 +44,7 @@ absl::Status Member::Start(const Recovered& recovered) {
   start.blank_founder = !options_->members.empty() && !recovered.store_replaced &&
                         start.commit_index == raft::Index{};
   lifecycle_.Opened(start);
-  lifecycle_.Applied(state.applied_index, peers_.HasJoined());
+  lifecycle_.Applied(state.applied_index, peers_.HasJoined(), cluster_.AwaitsRise());
   housekeeping_.SampleProgress(driver_.replica());
   origin_ = peers_.Origin();
   return options_->standby ? absl::OkStatus() : StartTransport();

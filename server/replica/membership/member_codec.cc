@@ -28,16 +28,9 @@ bool TakeUrls(base::ByteReader& reader, std::vector<std::string>& urls) {
   return std::ranges::all_of(urls, [&](std::string& url) { return reader.TakeText(url); });
 }
 
-bool TakeByte(base::ByteReader& reader, char& value) {
-  std::string_view byte;
-  if (!reader.TakeBytes(1, byte)) return false;
-  value = byte[0];
-  return true;
-}
-
 bool TakeClusterMember(base::ByteReader& reader, ClusterMember& member) {
-  char flags = 0;
-  if (!reader.TakeFixed64(member.id) || !TakeByte(reader, flags) ||
+  uint8_t flags = 0;
+  if (!reader.TakeFixed64(member.id) || !reader.TakeByte(flags) ||
       !reader.TakeFixed64(member.replaces) || !reader.TakeFixed64(member.data_dir.high) ||
       !reader.TakeFixed64(member.data_dir.low) || !reader.TakeFixed32(member.feature_level) ||
       !reader.TakeText(member.name) || !TakeUrls(reader, member.peer_urls) ||
@@ -126,9 +119,9 @@ bool FromProto(const pintlepb::MemberList& message, MemberList& list) {
 bool DecodeFixedMemberList(std::string_view bytes, MemberList& list) {
   list = {};
   base::ByteReader reader(bytes);
-  char format = 0;
+  uint8_t format = 0;
   uint32_t count = 0;
-  if (!TakeByte(reader, format) || format != kFixedListFormat ||
+  if (!reader.TakeByte(format) || format != kFixedListFormat ||
       !reader.TakeFixed32(list.feature_level) || !reader.TakeFixed32(count) ||
       count > raft::kMaxMembers) {
     return false;
@@ -150,9 +143,9 @@ bool DecodeFixedMemberList(std::string_view bytes, MemberList& list) {
 
 bool DecodeFixedMemberChange(std::string_view bytes, MemberChange& change) {
   base::ByteReader reader(bytes);
-  char kind = 0;
-  char learner = 0;
-  if (!TakeByte(reader, kind) || !reader.TakeFixed64(change.id) || !TakeByte(reader, learner) ||
+  uint8_t kind = 0;
+  uint8_t learner = 0;
+  if (!reader.TakeByte(kind) || !reader.TakeFixed64(change.id) || !reader.TakeByte(learner) ||
       !reader.TakeFixed64(change.replaces) || !TakeUrls(reader, change.peer_urls) ||
       !reader.empty()) {
     return false;

@@ -19,6 +19,7 @@
 #include "kv/auth_request.h"
 #include "kv/backend.h"
 #include "kv/store.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/membership/member_list.h"
 
 namespace pintlepb {
@@ -28,8 +29,6 @@ class MemberList;
 }  // namespace pintlepb
 
 namespace pintle::server::replica {
-
-inline constexpr uint32_t kTypedStateLevel = 6;
 
 // Of the fixed layouts: the record's first byte, and a member's flags.
 inline constexpr char kFixedListFormat = 1;

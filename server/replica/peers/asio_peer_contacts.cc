@@ -5,9 +5,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
-#include "server/replica/feature_level.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/replica/previous_release/peer_protocol.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -85,18 +83,9 @@ Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
           .process = process_};
 }
 
-// Release 1.2.0 closes a connection that begins in protocol 3. So a hello offers protocol 2 as well
-// while the peer may run that release; a peer of this one still responds in protocol 3.
 void AsioPeerTransport::RefreshHello(Hello& hello) const {
   hello.timeline_status =
       std::make_shared<const pintlepb::TimelineStatus>(handler_->OwnTimelineStatus());
-  // A check looks for another process than the connected one, which may have been rolled back.
-  const PeerSession* session = hello.is_check ? nullptr : SessionOf(hello.to);
-  const bool is_upgraded =
-      set()->feature_level > kRollbackFeatureLevel ||
-      (session != nullptr && session->version() > previous_release::kPeerProtocol);
-  hello.lowest_version =
-      is_upgraded ? previous_release::kPeerProtocol + 1 : options_.lowest_version;
 }
 
 // A member that was recovered as well has dropped this one in turn, and would never connect.
@@ -143,12 +132,7 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
                 if (refused.has_timeline_status()) OnRefused(refused);
               },
           .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
-          .refresh =
-              [this](Hello& next) {
-                RefreshHello(next);
-                // The feature level has risen without this member, which may still run 1.2.0.
-                next.lowest_version = options_.lowest_version;
-              }});
+          .refresh = [this](Hello& next) { RefreshHello(next); }});
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.

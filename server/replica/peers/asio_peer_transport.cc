@@ -27,7 +27,6 @@
 #include "net/io/listen.h"
 #include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/raft_codec.h"
-#include "server/replica/previous_release/peer_protocol.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -119,11 +118,9 @@ void MoveAboveClients(Socket& socket) {
   socket = std::move(moved);
 }
 
-void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t max_bytes,
-                        std::string& out) {
+void AppendMessageFrame(const raft::Message& message, size_t max_bytes, std::string& out) {
   const size_t at = BeginFrame(out, FrameKind::kRaftMessage);
   EncodeMessage(message, out);
-  if (version == previous_release::kPeerProtocol) previous_release::AddRepeatedFlag(message, out);
   if (out.size() - at - kFrameHeadBytes <= max_bytes) return FinishFrame(out, at);
   base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
                  message.to.value(), out.size() - at);
@@ -334,13 +331,9 @@ bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
 }
 
 bool AsioPeerTransport::OnMessage(PeerSession& session, const Frame& frame) {
-  std::string copy;
-  const std::string_view body = session.version() == previous_release::kPeerProtocol
-                                    ? previous_release::WithoutRepeatedFlag(frame.body, copy)
-                                    : frame.body;
   raft::Message message;
   // Raft believes `from`: nobody speaks for another.
-  if (!DecodeMessage(body, message) || message.from != session.peer() ||
+  if (!DecodeMessage(frame.body, message) || message.from != session.peer() ||
       message.to != options_.self) {
     return false;
   }
@@ -355,7 +348,7 @@ void AsioPeerTransport::OnRequest(raft::MemberId peer, const pintlepb::PeerReque
         pintlepb::PeerMessage message;
         *message.mutable_response() = response;
         message.mutable_response()->set_id(id);
-        link->Enqueue(EncodeFrame(message, link->version()));
+        link->Enqueue(EncodeFrame(message));
       });
 }
 
@@ -378,7 +371,7 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
     if (link == nullptr) continue;
     for (raft::Message& message : std::span(first, messages.end())) {
       if (message.to != peer) continue;
-      AppendMessageFrame(message, link->version(), options_.max_frame_bytes, frames);
+      AppendMessageFrame(message, options_.max_frame_bytes, frames);
       message.to = raft::kNoMember;  // it is done
       if (frames.size() < kWriteBytes) continue;
       link->Enqueue(frames);
@@ -419,7 +412,7 @@ void AsioPeerTransport::AskNow(NewQuestion question) {
   pintlepb::PeerMessage message;
   *message.mutable_request() = std::move(question.request);
   message.mutable_request()->set_id(number);
-  if (!link->Enqueue(EncodeFrame(message, link->version()))) return question.done(nullptr);
+  if (!link->Enqueue(EncodeFrame(message))) return question.done(nullptr);
   auto timer = std::make_unique<asio::steady_timer>(io_);
   timer->expires_after(absl::ToChronoNanoseconds(question.timeout));
   timer->async_wait([this, number](const asio::error_code& error) {
@@ -452,14 +445,22 @@ PeerTransport::Stats AsioPeerTransport::stats() const {
     stats.send_failures[peer.value()] = contact.counters->send_failures;
     stats.receive_failures[peer.value()] = contact.counters->receive_failures;
     stats.link_errors[peer.value()] = contact.link->error();
-    const uint32_t level = contact.counters->feature_level;
-    const bool is_silent =
-        now - absl::FromUnixNanos(contact.counters->heard_at_ns) > kSilentPeerAfter;
-    if (level > 0 && !is_silent && stats.link_errors[peer.value()].empty())
-      stats.feature_levels[peer.value()] = level;
   }
   stats.clones = processes_.CloneSources(now);
   return stats;
+}
+
+std::map<uint64_t, uint32_t> AsioPeerTransport::ConnectedLevels() const {
+  std::map<uint64_t, uint32_t> levels;
+  const absl::Time now = base::MonotonicNow();
+  const std::lock_guard lock(mutex_);
+  for (const auto& [peer, contact] : contacts_) {
+    const uint32_t level = contact.counters->feature_level;
+    const bool is_silent =
+        now - absl::FromUnixNanos(contact.counters->heard_at_ns) > kSilentPeerAfter;
+    if (level > 0 && !is_silent && contact.link->error().empty()) levels[peer.value()] = level;
+  }
+  return levels;
 }
 
 }  // namespace pintle::server::replica

@@ -47,6 +47,7 @@ class AsioPeerTransport final : public PeerTransport {
   void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request, absl::Duration timeout,
            AskDone done) override;
   Stats stats() const override;
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override;
 
  private:
   struct NewQuestion {

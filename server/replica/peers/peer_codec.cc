@@ -1,6 +1,5 @@
 #include "server/replica/peers/peer_codec.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -9,7 +8,7 @@
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/local_member.h"
 #include "server/replica/membership/member_codec.h"
-#include "server/replica/previous_release/peer_protocol.h"
+#include "server/replica/peers/fixed_hello.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -34,8 +33,7 @@ std::string_view LastFieldOf(std::string_view message, uint32_t number) {
 // record of a page can be as large as a client's request, and a record has no lists.
 bool IsSmallEnoughToParse(const Frame& frame) {
   if (frame.body.size() <= kMaxMessageBytes) return true;
-  if (frame.kind != FrameKind::kPeerMessage)
-    return previous_release::IsRecordResponse(static_cast<uint8_t>(frame.kind), frame.body);
+  if (frame.kind != FrameKind::kPeerMessage) return false;
   const auto response = LastFieldOf(frame.body, PeerMessage::kResponseFieldNumber);
   const auto page = LastFieldOf(response, pintlepb::PeerResponse::kRecordsFieldNumber);
   const auto record = LastFieldOf(page, pintlepb::RecordResponse::kRecordsFieldNumber);
@@ -54,20 +52,16 @@ bool IsWithinLimits(const PeerMessage& message) {
 
 }  // namespace
 
-std::string EncodeFrame(const PeerMessage& message, uint32_t version) {
-  if (version > previous_release::kPeerProtocol)
-    return MakeFrame(FrameKind::kPeerMessage, message.SerializeAsString());
-  std::string body;
-  const uint8_t kind = previous_release::EncodePeerFrame(message, body);
-  return MakeFrame(static_cast<FrameKind>(kind), body);
+std::string EncodeFrame(const PeerMessage& message) {
+  return MakeFrame(FrameKind::kPeerMessage, message.SerializeAsString());
 }
 
 bool DecodeFrame(const Frame& frame, PeerMessage& message) {
   if (!IsSmallEnoughToParse(frame)) return false;
-  const bool is_valid = frame.kind == FrameKind::kPeerMessage
-                            ? proto::Parse(frame.body, message)
-                            : previous_release::DecodePeerFrame(static_cast<uint8_t>(frame.kind),
-                                                                frame.body, message);
+  const bool is_valid =
+      frame.kind == FrameKind::kFixedHello
+          ? DecodeFixedHello(frame.body, *message.mutable_hello())
+          : frame.kind == FrameKind::kPeerMessage && proto::Parse(frame.body, message);
   return is_valid && IsWithinLimits(message);
 }
 
@@ -90,7 +84,7 @@ std::string EncodeHello(const Hello& hello) {
   if (hello.timeline_status != nullptr) *out.mutable_timeline_status() = *hello.timeline_status;
   out.set_process(hello.process.value());
   out.set_is_check(hello.is_check);
-  return EncodeFrame(message, hello.lowest_version);
+  return EncodeFrame(message);
 }
 
 bool DecodeHello(const Frame& frame, Hello& hello) {
@@ -121,7 +115,7 @@ std::string EncodeHelloOk(const HelloOk& accepted) {
   out.set_data_dir_high(accepted.data_dir.high);
   out.set_data_dir_low(accepted.data_dir.low);
   out.set_process(accepted.process.value());
-  return EncodeFrame(message, accepted.version);
+  return EncodeFrame(message);
 }
 
 bool DecodeHelloOk(const Frame& frame, HelloOk& accepted) {
@@ -135,14 +129,14 @@ bool DecodeHelloOk(const Frame& frame, HelloOk& accepted) {
   return true;
 }
 
-std::string EncodeHelloRefused(const HelloRefused& refused, uint32_t version) {
+std::string EncodeHelloRefused(const HelloRefused& refused) {
   PeerMessage message;
   pintlepb::HelloRefused& out = *message.mutable_refused();
   out.set_reason(static_cast<pintlepb::HelloRefused::Reason>(refused.reason));
   out.set_text(refused.text);
   if (refused.has_timeline_status()) *out.mutable_timeline_status() = *refused.timeline_status;
   out.set_listed_url(refused.listed_url);
-  return EncodeFrame(message, version);
+  return EncodeFrame(message);
 }
 
 bool DecodeHelloRefused(const Frame& frame, HelloRefused& refused) {
@@ -164,7 +158,7 @@ std::string EncodeMemberListRequest() {
   return MakeFrame(FrameKind::kMemberListRequest, request.SerializeAsString());
 }
 
-std::string EncodeMemberListResponse(const MemberListResponse& response, std::string_view request) {
+std::string EncodeMemberListResponse(const MemberListResponse& response) {
   PeerMessage message;
   pintlepb::MemberListResponse& out = *message.mutable_member_list();
   out.set_has_no_data(response.has_no_data);
@@ -174,9 +168,7 @@ std::string EncodeMemberListResponse(const MemberListResponse& response, std::st
     out.set_cluster_id(response.facts->cluster_id);
     out.set_applied_index(response.facts->applied.value());
   }
-  pintlepb::MemberListRequest asked;
-  const uint32_t highest = proto::Parse(request, asked) ? asked.highest_version() : 0;
-  return EncodeFrame(message, std::min(highest, kHighestPeerProtocol));
+  return EncodeFrame(message);
 }
 
 bool DecodeMemberListResponse(const Frame& frame, MemberListResponse& response) {

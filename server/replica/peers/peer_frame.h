@@ -16,6 +16,7 @@ namespace pintle::server::replica {
 
 // The numbers are on the wire. All lower ones have been used by earlier protocols.
 enum class FrameKind : uint8_t {
+  kFixedHello = 1,  // only received (fixed_hello.h)
   kRaftMessage = 4,
   kMemberListRequest = 9,  // in place of a hello
   kPeerMessage = 11,

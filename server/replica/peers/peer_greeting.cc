@@ -51,8 +51,8 @@ std::string OtherDataDirText(raft::MemberId member) {
 
 std::string TooOldText(raft::MemberId member) {
   return absl::StrFormat(
-      "member %x runs a release before 1.2.0, which cannot be in one cluster with 1.3.0 or later: "
-      "upgrade it to 1.2.0, or stop all members and upgrade them together",
+      "member %x runs a release before 1.3.0, which cannot be in one cluster with this one: "
+      "upgrade it to 1.3.0, or stop all members and upgrade them together",
       member.value());
 }
 

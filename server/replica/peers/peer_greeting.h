@@ -18,7 +18,7 @@
 namespace pintle::server::replica {
 
 std::string OtherDataDirText(raft::MemberId member);
-// For a member that supports no protocol version of ours. Both sides log it.
+// For a member that supports no protocol version of ours.
 std::string TooOldText(raft::MemberId member);
 // Why whoever greets so is not talked to, by what we know of the cluster; nullopt: it is.
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known);

@@ -180,7 +180,6 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   }
   connected_ = true;
   process_ = hello.process;
-  version_.store(hello.version, std::memory_order_relaxed);
   quick_dials_ = 0;
   timer_.cancel();
   backoff_ = options_.redial_min;

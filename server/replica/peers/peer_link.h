@@ -68,9 +68,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   // False: dropped (no connection, queue full). Any thread.
   bool Enqueue(std::string_view frames);
-  // The protocol version of the latest connection. Any thread. If another connection has replaced
-  // it before Enqueue, the peer may close that one, and Raft sends again.
-  uint32_t version() const { return version_.load(std::memory_order_relaxed); }
   // Why there is no connection; empty: there is one. Any thread.
   std::string error() const;
   // At the other end; nullopt: there is no connection.
@@ -129,7 +126,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   absl::Duration backoff_;
   std::string last_reason_;  // logged when it changes
   std::minstd_rand random_;
-  std::atomic<uint32_t> version_{kLowestPeerProtocol};
 
   mutable base::Mutex mutex_;  // held for a few words, or a write that cannot block
   std::string error_ ABSL_GUARDED_BY(mutex_) = "not connected yet";

@@ -170,7 +170,7 @@ bool PeerSession::OnFrame(const Frame& frame) {
 
 bool PeerSession::OnFirstFrame(const Frame& frame) {
   if (frame.kind == FrameKind::kMemberListRequest) {
-    WriteAndClose(EncodeMemberListResponse(callbacks_.member_list(), frame.body));
+    WriteAndClose(EncodeMemberListResponse(callbacks_.member_list()));
     return false;
   }
   Hello hello;
@@ -182,7 +182,7 @@ bool PeerSession::OnFirstFrame(const Frame& frame) {
   response_.version = std::min(hello.highest_version, options_.highest_version);
   if (const auto refused = WhyRefused(hello)) {
     Complain("rejected: " + refused->Explanation());
-    WriteAndClose(EncodeHelloRefused(*refused, response_.version));
+    WriteAndClose(EncodeHelloRefused(*refused));
     return false;
   }
   if (hello.is_check) {

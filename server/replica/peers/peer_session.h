@@ -47,8 +47,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   // Idempotent; on_closed runs once.
   void Close();
 
-  raft::MemberId peer() const { return peer_; }           // kNoMember: not greeted yet
-  uint32_t version() const { return response_.version; }  // of the protocol, once greeted
+  raft::MemberId peer() const { return peer_; }  // kNoMember: not greeted yet
   ProcessId process() const { return process_; }
   std::string source() const;  // the remote address, without its port
   PeerStream::TlsStage tls_stage() const { return stream_.tls_stage(); }

@@ -39,7 +39,7 @@ namespace pintle::server::replica {
 
 // Of the protocol between members (docs/formats/peers.md). Both sides speak the highest version
 // that both know; none in common: refused.
-inline constexpr uint32_t kLowestPeerProtocol = 2;
+inline constexpr uint32_t kLowestPeerProtocol = 3;
 inline constexpr uint32_t kHighestPeerProtocol = 3;
 
 // What this member says about itself when it greets.
@@ -146,12 +146,12 @@ class PeerTransport {
     std::map<uint64_t, uint64_t> receive_failures;
     // Why this member cannot send to the peer; empty: it is connected.
     std::map<uint64_t, std::string> link_errors;
-    // From the handshakes of the peers that are connected in both directions.
-    std::map<uint64_t, uint32_t> feature_levels;
     // The source addresses of further processes that have lately used the peer's ID.
     std::map<uint64_t, std::vector<std::string>> clones;
   };
   virtual Stats stats() const = 0;
+  // The feature levels from the handshakes of the peers that are connected in both directions.
+  virtual std::map<uint64_t, uint32_t> ConnectedLevels() const = 0;
 };
 
 class TokenGate;

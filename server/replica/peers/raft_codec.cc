@@ -25,15 +25,9 @@ bool Take(ByteReader& reader, Strong& value) {
 }
 
 void PutFlag(std::string& out, bool flag) { out.push_back(flag ? '\1' : '\0'); }
-bool TakeByte(ByteReader& reader, uint8_t& byte) {
-  std::string_view bytes;
-  if (!reader.TakeBytes(1, bytes)) return false;
-  byte = static_cast<uint8_t>(bytes[0]);
-  return true;
-}
 bool TakeFlag(ByteReader& reader, bool& flag) {
   uint8_t byte = 0;
-  if (!TakeByte(reader, byte) || byte > 1) return false;
+  if (!reader.TakeByte(byte) || byte > 1) return false;
   flag = byte == 1;
   return true;
 }
@@ -86,7 +80,7 @@ bool TakeEntry(const base::SharedBytes& all, ByteReader& reader, raft::Entry& en
   uint8_t kind = 0;
   uint32_t size = 0;
   std::string_view bytes;
-  if (!TakeId(reader, entry.id) || !TakeByte(reader, kind) || !reader.TakeFixed32(size) ||
+  if (!TakeId(reader, entry.id) || !reader.TakeByte(kind) || !reader.TakeFixed32(size) ||
       !reader.TakeBytes(size, bytes))
     return false;
   if (!bytes.empty()) entry.payload = all.Slice(bytes);
@@ -283,7 +277,7 @@ bool DecodeMessage(std::string_view bytes, raft::Message& message) {
   ByteReader reader(bytes);
   uint8_t place = 0;
   if (!Take(reader, message.from) || !Take(reader, message.to) || !Take(reader, message.term) ||
-      !TakeByte(reader, place) || !EmplaceBody(place, message.body)) {
+      !reader.TakeByte(place) || !EmplaceBody(place, message.body)) {
     return false;
   }
   return std::visit(Decoder{reader}, message.body) && reader.empty();

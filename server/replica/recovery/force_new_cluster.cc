@@ -20,9 +20,8 @@ namespace {
 
 struct LoggedMembers {
   raft::ConfState latest;
-  std::set<uint64_t> ids;      // of all current and former members
-  bool recorded = false;       // the store or the log has the member list
-  uint32_t feature_level = 0;  // the store's; the log may raise it
+  std::set<uint64_t> ids;  // of all current and former members
+  bool recorded = false;   // the store or the log has the member list
 };
 
 void Collect(const raft::ConfState& conf, std::set<uint64_t>& ids) {
@@ -77,7 +76,7 @@ std::vector<std::string> ChangesToBeAlone(const TimelineStart& start, const Logg
   std::vector<std::string> payloads{raft::EncodeConfChange(alone, {}), timeline};
   if (found.latest == alone) return payloads;
   const auto add = [&](MemberChange::Kind kind, uint64_t id) {
-    payloads.push_back(change(MemberChangeRequest({.kind = kind, .id = id}, found.feature_level)));
+    payloads.push_back(change(MemberChangeRequest({.kind = kind, .id = id})));
   };
   add(MemberChange::Kind::kPromote, self);
   for (const uint64_t id : found.ids) {
@@ -112,7 +111,6 @@ absl::Status ForceNewCluster(const MemberOptions& options, const MemberEnvironme
     const absl::StatusOr<MemberList> list = ReadMemberList(files.store->store());
     if (absl::IsDataLoss(list.status())) return list.status();
     found.recorded = list.ok();
-    if (list.ok()) found.feature_level = list->feature_level;
   }
   Collect(found.latest, found.ids);
   Collect(contents.entries, found);

@@ -15,7 +15,7 @@ void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone do
   if (state.leader == raft::kNoMember) return done(ErrNoLeader());
   if (state.role != raft::Role::kLeader) return Forward(state.leader, change, std::move(done));
   deps_.proposer.ProposeMemberChange(
-      std::move(change), deps_.cluster.list()->feature_level,
+      std::move(change),
       [this, done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {
         Respond(applied.status(), done);
       });

@@ -145,7 +145,7 @@ size_t ApplyWorker::ApplyBatch(std::span<const raft::Entry> entries, Applier::Pa
   base::FaultPoint("apply.after_batch");
   deps_.repair.AppliedUpTo(last);
   if (deps_.lifecycle.state() == MemberState::kCatchingUp)
-    deps_.lifecycle.Applied(last, deps_.peers.HasJoined());
+    deps_.lifecycle.Applied(last, deps_.peers.HasJoined(), deps_.cluster.AwaitsRise());
   deps_.loop_mailbox.AppliedUpTo(last);
   return *applied;
 }

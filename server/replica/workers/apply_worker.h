@@ -43,6 +43,7 @@ class ApplyWorker {
     MemberCounters& counters;
     Applier& applier;
     const ActiveStore& store;
+    const Cluster& cluster;
     const PeerDirectory& peers;
     Lifecycle& lifecycle;
     StoreRepair& repair;

@@ -17,7 +17,6 @@ namespace {
 
 constexpr uint64_t kLongestGoneDelayMs = 50;
 constexpr int kEarlyCampaigns = 3;
-constexpr uint32_t kWalLeftoversLevel = 6;
 
 bool IsPreVote(const raft::Message& message) {
   const auto* request = std::get_if<raft::RequestVote>(&message.body);
@@ -387,7 +386,6 @@ raft::Index Driver::DurableIndex() const {
 
 void Driver::DropLogBefore(raft::Index first_kept) {
   deps_.repair.LogTruncated();
-  if (deps_.cluster.list()->feature_level >= kWalLeftoversLevel) deps_.log_mailbox.AllowLeftovers();
   deps_.log_mailbox.DropBefore(first_kept);
 }
 

@@ -84,8 +84,18 @@ void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {
   deps_.peers.ScheduleSave();
 }
 
+void Housekeeping::EntriesApplied(Replica& replica) {
+  kLoopThread.Check();
+  deps_.membership.HurryListing(replica);
+  // Clients wait for the rise during a migration from etcd, so the next tick would be too late.
+  if (waits_for_rise_) CatchUp();
+}
+
 void Housekeeping::CatchUp() {
   kLoopThread.Check();
+  // The rise also comes before a restored timeline, which then begins with an epoch of its own.
+  waits_for_rise_ = deps_.cluster.AwaitsRise();
+  if (waits_for_rise_) return;
   if (deps_.cluster.timeline()->is_pending()) {
     const RaftStatus status = deps_.raft_status.Get();
     if (status.soft_state.role == raft::Role::kLeader && status.term >= TermOfRestore())
@@ -95,7 +105,8 @@ void Housekeeping::CatchUp() {
   const std::optional<Lifecycle::Round> round = deps_.lifecycle.BeginRound();
   if (!round) return;
   deps_.intake.Read(/*wait_for_apply=*/true, [this, round = *round](const auto& view) {
-    deps_.lifecycle.EndRound(round, view.ok());
+    // An old member list may have been only in the log when the round began.
+    deps_.lifecycle.EndRound(round, view.ok() && !deps_.cluster.AwaitsRise());
   });
 }
 

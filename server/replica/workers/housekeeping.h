@@ -76,10 +76,10 @@ class Housekeeping {
   void Tick(Replica& replica, RaftControl& control);
   // Once per kBackgroundTick: all work whose rate is limited.
   void TickBackground(Replica& replica, RaftControl& control);
-  // A leader is known. Starts a round of catching up, if the lifecycle needs one. A restored
-  // cluster begins its timeline first.
+  // A leader is known. Starts a round of catching up, if the lifecycle needs one. Old data
+  // waits for the rise of its feature level first, and a restored cluster begins its timeline.
   void CatchUp();
-  void EntriesApplied(Replica& replica) { deps_.membership.HurryListing(replica); }
+  void EntriesApplied(Replica& replica);
   // Part of Tick, and called once before the threads start.
   void SampleProgress(const Replica& replica);
   // Any thread.
@@ -94,6 +94,7 @@ class Housekeeping {
   const Dependencies deps_;
   StallWatch stalls_;
   raft::Term term_of_restore_ ABSL_GUARDED_BY(kLoopThread);  // 0: not drawn yet
+  bool waits_for_rise_ ABSL_GUARDED_BY(kLoopThread) = false;
   uint64_t ticks_behind_rival_ ABSL_GUARDED_BY(kLoopThread) = 0;
   uint64_t ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
   uint64_t background_ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;

@@ -1,5 +1,9 @@
 // LevelKeeper: decides when the cluster's feature level rises (feature_level.h).
 //
+// Data below kLowestFeatureLevel rises to that level with its first leader. No hold applies,
+// because this release cannot serve at a lower one. Every rise beyond it waits for the rollback
+// window.
+//
 // Every member counts the monotonic time during which it is connected to all others, and all run
 // this release. The leader raises the level once its count reaches MemberOptions::rollback_window,
 // unless a downgrade holds it. A member of an earlier release sets the count back to zero. The
@@ -11,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -51,7 +56,7 @@ class LevelKeeper {
   // Any thread. See LocalMember::CheckAllUpgraded.
   absl::Status CheckAllUpgraded() const;
   // Any thread. How much of the rollback window is left, by this member's count.
-  absl::Duration remaining() const { return deps_.options.rollback_window - count().time; }
+  absl::Duration remaining() const;
 
  private:
   struct Count {
@@ -59,8 +64,16 @@ class LevelKeeper {
     uint64_t index = 0;  // of an entry at which every member had published this release's level
   };
 
+  // The highest level that each member supports, by its ID.
+  using Levels = std::map<uint64_t, uint32_t>;
+
+  void RaiseOldData(Replica& replica, raft::Index applied);
+  // Of this member, and of the peers that are connected to it.
+  Levels RunningLevels() const;
   // Null: no member is known to run an earlier release. It points into `list`.
-  const ClusterMember* FindEarlierRelease(const MemberList& list, bool trusts_list) const;
+  const ClusterMember* FindEarlierRelease(const MemberList& list, const Levels& running,
+                                          bool trusts_list) const;
+  absl::Status CheckAllUpgraded(const MemberList& list, const Levels& running) const;
   Count count() const;
   void SetCount(Count count);
   void Save();

@@ -67,7 +67,6 @@ absl::Status LogWriter::Write() {
 absl::Status LogWriter::DropOld() {
   const raft::Index first_kept = mailbox_.first_kept();
   if (first_kept > wal_.last().index) return absl::OkStatus();
-  if (mailbox_.allows_leftovers()) wal_.AllowLeftovers();
   const absl::Status dropped = wal_.TruncateBefore(first_kept);
   return absl::IsResourceExhausted(dropped) ? absl::OkStatus() : dropped;
 }

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
-#include "server/replica/feature_level.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -85,13 +84,13 @@ void MembershipDuties::RecordFirstMembers(Replica& replica) {
 // It waits until every member has started, and until the level is set, which happens only during
 // the migration. The hash check that follows finds a member whose etcd had different data.
 void MembershipDuties::FinishMigration(const MemberList& list, Replica& replica) {
-  if (!std::ranges::all_of(list.members, HasPublished) || list.feature_level == 0 ||
+  if (!std::ranges::all_of(list.members, HasPublished) || deps_.cluster.AwaitsRise() ||
       deps_.lifecycle.repairing())
     return;
   // etcd may keep checkpoints only in memory, so a member has those that came from its WAL.
   if (!deps_.lease_expiry.CheckpointAll(replica)) return;
-  (void)replica.node().Propose(deps_.proposer.NewPayload(
-      MigrationEndRequest(deps_.store.view()->auth(), list.feature_level)));
+  (void)replica.node().Propose(
+      deps_.proposer.NewPayload(MigrationEndRequest(deps_.store.view()->auth())));
   (void)replica.node().Propose(deps_.proposer.NewPayload(RequestKind::kHashCheck, ""));
 }
 
@@ -103,8 +102,7 @@ void MembershipDuties::PromoteNewMember(const MemberList& list, Replica& replica
   const MemberChange promotion = DuePromotion(FactsOf(list, status, control));
   if (promotion.id == 0) return;
   base::FaultPoint("member.promotion_proposed");
-  const raft::Payload payload =
-      deps_.proposer.NewPayload(MemberChangeRequest(promotion, list.feature_level));
+  const raft::Payload payload = deps_.proposer.NewPayload(MemberChangeRequest(promotion));
   (void)replica.node().ProposeConfChange(
       TargetOf(promotion, list.Find(promotion.id), status.conf_state), *payload);
 }

@@ -84,7 +84,7 @@ void PeerDispatcher::OnMemberChange(const pintlepb::PeerRequest& request, Respon
   MemberChange change;
   if (!FromProto(request.member_change(), change)) return;
   deps_.proposer.ProposeMemberChange(
-      std::move(change), deps_.cluster.list()->feature_level,
+      std::move(change),
       [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
         pintlepb::PeerResponse response;
         response.mutable_member_change()->set_code(static_cast<uint32_t>(applied.status().code()));

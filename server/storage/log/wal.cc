@@ -443,7 +443,7 @@ absl::Status Wal::RestoreMembers(raft::EntryId applied, std::string members) {
 }
 
 // A later write has said, durably, that they are not needed. One of them is kept for reuse,
-// unless the disk is nearly full.
+// unless the disk is nearly full. It is not filled with zeros, which halves the bytes written.
 absl::Status Wal::DropSegments(size_t count) {
   const bool reuse = files_.FreeBytes(folder_).value_or(0) >= options_.keep_free_bytes;
   for (size_t i = 0; i < count; ++i) {
@@ -453,7 +453,7 @@ absl::Status Wal::DropSegments(size_t count) {
     const absl::Status gone =
         spares ? files_.Rename(path, folder_ + "/" + kSpareName) : files_.Remove(path);
     // A spare file from before the start may have a number that comes again, if segments were lost.
-    if (spares && gone.ok() && allows_leftovers_) preparer_->KeepLeftovers();
+    if (spares && gone.ok()) preparer_->KeepLeftovers();
     if (!absl::IsNotFound(gone)) PINTLE_RETURN_IF_ERROR(Final(gone));
     segments_.pop_front();
   }

@@ -112,10 +112,6 @@ class Wal {
   // knows them. A full disk is no error.
   [[nodiscard]] absl::Status RestoreMembers(raft::EntryId applied, std::string members);
 
-  // From now on, a segment that is dropped is reused without filling it with zeros, which halves
-  // the bytes written. It then has format 3.
-  void AllowLeftovers() { allows_leftovers_ = true; }
-
   raft::EntryId base() const { return base_; }
   raft::EntryId last() const { return last_; }
   // Of all segments.
@@ -173,7 +169,6 @@ class Wal {
   raft::EntryId last_;
   std::deque<raft::EntryId> terms_;  // where the term changes, in (base_, last_]
   WalMembers members_;
-  bool allows_leftovers_ = false;
   absl::Status failed_;  // the final error
   std::string buffer_;
   Stats stats_;

@@ -84,9 +84,8 @@ class ChartValues(unittest.TestCase):
         text = self.text(**values)
         for expected in ('value: "s3://b/p?region=r&endpoint=https://s3"', 'ETCD_ARCHIVE_RETENTION\n          value: "0"',
                          'secretRef: {name: "aws", optional: true}', 'secretName: "k", defaultMode: 0440, optional: true',
-                         '"s3://b/old","--if-new","--at=315360000000"'):
+                         '"s3://b/old","--if-new","--wait-for-members","--at=315360000000"'):
             self.assertIn(expected, text)
-        self.assertEqual(text.count("PINTLE_WAIT_FOR_MEMBERS"), 1)
         self.assertEqual(text.count("PINTLE_STATEFUL_SET"), 2)  # without it, a keyring of 1.3.0 stops the restore
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 

@@ -237,7 +237,7 @@ class SignedInTest(BrowserTest):
         self.assertNotIn("does not exist", page.text())
         self.click(page, "^Check all$")
         self.reads(page, "#workloads", "Rollout stuck")
-        self.go(page, "deployments/calm-app?namespace=calm")
+        self.go(page, "deployments/calm/calm-app?namespace=calm")
         self.reads(page, "#details", "Available")
 
     def test_a_misspelt_namespace_is_not_called_healthy(self):
@@ -338,7 +338,7 @@ class SignedInTest(BrowserTest):
         self.go(page, "clusterroles/" + escaped)
         self.delete_and_recover(page, f"{RBAC}/clusterroles/{escaped}")
         self.assertFalse(Path(self.folder, "owned").exists())
-        for route in ("--from=x/a", "pods/--yes/a", "pods/a?namespace=$(id)", "pods/default/a%0Aid", "nodes/a%E2%80%AEb",
+        for route in ("--from=x/a", "pods/--yes/a", "pods/$(id)/a", "pods/default/a%0Aid", "nodes/a%E2%80%AEb",
                       "nodes/%ff", "nodes/..", "nodes/a%2Fb"):
             self.go(page, "nodes")
             self.reads(page, "#list", "Nodes")

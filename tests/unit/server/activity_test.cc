@@ -79,13 +79,13 @@ TEST(ClientTable, RemembersABurstButNoSteadyClient) {
   EXPECT_TRUE(pass(kStart + ClientTable::kBurstsKept + seconds(1)).empty());
 }
 
-TEST(ClusterTables, TakeAReportWithoutBursts) {
-  const auto older = nlohmann::json::parse(
-      R"({"others": [0, 0, 0, 0], "clients": [], "slowRequests": [], "delays": []})");
-  nlohmann::json newer = older;
-  newer["bursts"] = {{{"requests", 60}, {"bytes", 0}}, {{"requests", 1}, {"bytes", 1'000'000}}};
+TEST(ClusterTables, ListTheHeaviestBurstFirst) {
+  const auto idle = nlohmann::json::parse(
+      R"({"others": [0, 0, 0, 0], "clients": [], "bursts": [], "slowRequests": [], "delays": []})");
+  nlohmann::json busy = idle;
+  busy["bursts"] = {{{"requests", 60}, {"bytes", 0}}, {{"requests", 1}, {"bytes", 1'000'000}}};
   nlohmann::json top;
-  AddClusterTables({{"m1", &older}, {"m2", &newer}}, top);
+  AddClusterTables({{"m1", &idle}, {"m2", &busy}}, top);
   ASSERT_EQ(top["bursts"].size(), 2);
   EXPECT_EQ(top["bursts"][0]["requests"], 1);
   EXPECT_EQ(top["bursts"][0]["member"], "m2");

@@ -81,10 +81,10 @@ TEST(Findings, AdviseNoRecoveryWhileAMajorityRuns) {
 
 TEST(Findings, NameAMemberThatIsTooOldAndNoNetworkFault) {
   Survey survey = HealthyCluster(3);
-  FactsOf(survey, 2).release = "1.1.0";
+  FactsOf(survey, 2).release = "1.2.0";
   FactsOf(survey, 2).has_leader = false;
   FactsOf(survey, 0).details.value().links[3] = "it is too old";
-  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: the release of m3 is older than 1.2.0"));
+  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: the release of m3 is older than 1.3.0"));
   EXPECT_THAT(FindingsText(survey), Not(HasSubstr("network")));
 }
 

@@ -13,10 +13,9 @@ import { searchView } from "/page/search_view.js";
 const member = new Member();
 let polls = new AbortController(); // those of the current view
 
-function objectView({ path, query }, signal) {
+function objectView({ path }, signal) {
   const [type, name] = [path[0], path.at(-1)];
-  // An address without a namespace means the selected one.
-  const namespace = path.length > 2 ? path[1] : query.namespace;
+  const namespace = path.length > 2 ? path[1] : undefined;
   const kind = OBJECT_KINDS.find((each) => each.plural === type);
   if (!kind) return otherKindView({ type, namespace, name });
   return detailsView(kind, kind.namespaced ? namespace || "default" : undefined, name, signal);

@@ -42,7 +42,7 @@ export function clientCards({ members, clients, bursts, slowRequests }) {
       text("Where the time went", (row) =>
         withDetail(row.time, `${row.estimated.length > 0 ? "~" : ""}${plural(row.count, "time")} on ${row.member}, last ${count(row.ageSeconds)} s ago`)),
     ], "No slow requests."),
-    bursts?.length > 0 && rowsCard("bursts", "Earlier bursts", "Each client's busiest 15 s of the last 10 minutes", bursts, [
+    bursts.length > 0 && rowsCard("bursts", "Earlier bursts", "Each client's busiest 15 s of the last 10 minutes", bursts, [
       text("Client, and one of its requests", (row) => withDetail(clientOf(row), row.request)),
       number("Requests", "requests", count),
       number("Bytes", "bytes", bytes),

@@ -333,7 +333,7 @@ class FakeMember final : public replica::LocalMember {
   watch::Hub& hub() override { return loop.hub(); }
   replica::MemberStatus status() const override { return facts; }
   std::vector<replica::ClusterMember> members() const override { return member_list; }
-  uint32_t feature_level() const override { return level; }
+  uint32_t feature_level() const override { return replica::kFeatureLevel; }
   absl::Status CheckAllUpgraded() const override { return all_upgraded; }
   std::string downgrade_target() const override { return downgrade; }
 
@@ -395,7 +395,6 @@ class FakeMember final : public replica::LocalMember {
 
   watch::testing::ApplyLoop loop;
   std::string downgrade;
-  std::atomic<uint32_t> level = replica::kFeatureLevel;
   bool is_compacting_early = false;
   absl::Status all_upgraded;
   absl::Status refuse;        // not OK: the answer to everything that needs the others

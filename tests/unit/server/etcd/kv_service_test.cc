@@ -8,7 +8,6 @@
 #include "server/etcd/kv/planned_read.h"
 #include "server/replica/author.h"
 #include "server/replica/codec/proposal_codec.h"
-#include "server/replica/feature_level.h"
 #include "tests/unit/server/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
@@ -59,7 +58,6 @@ TEST(KvServiceTest, AnswersAndRevisions) {
 TEST(KvServiceTest, AClientsOwnFieldDoesNotPassForTheAuthor) {
   for (const bool records_authors : {false, true}) {
     Harness harness({.records_authors = records_authors});
-    harness.member.level = replica::kFeatureLevel;
     const std::string put = Encode(FindMethod("etcdserverpb.KV/Put")->input_type(), R"(key: "a")");
     const auto call = std::make_shared<FakeCall>(harness.executor);
     harness.router.unary()

@@ -6,7 +6,7 @@ pintle_test(replica_test
   THREADED auth_test.cc background_writer_test.cc cluster_of_replicas_test.cc cost_check_test.cc force_alone_test.cc intake_queue_test.cc joining_test.cc
     leases_test.cc lifecycle_test.cc peer_transport_test.cc replica_node_test.cc snapshot_transfer_test.cc store_repair_test.cc
     history_guard_test.cc succession_test.cc level_keeper_test.cc early_compactor_test.cc space_sharing_test.cc
-    archive_spool_test.cc peer_memory_test.cc
+    archive_spool_test.cc old_data_test.cc peer_memory_test.cc
   SUPPORT virtual_cluster.cc virtual_member.cc ../../base/fault_point_counts.cc ../../net/tls_support.cc
   DEPS pintle_member pintle_asio absl::strings
   LABELS store)

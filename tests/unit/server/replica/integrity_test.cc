@@ -476,7 +476,7 @@ TEST_F(IntegrityTest, AContentHashIsComparedHoweverManyEntriesPass) {
   const pintlepb::MemberStatus status = sent_.back().status();
   ASSERT_EQ(status.content_hashes_size(), 1);
   EXPECT_EQ(status.content_hashes(0).hash(), 7u);
-  ASSERT_EQ(status.chain_hashes_size(), 13) << "protocol 2 has room for 14 hashes";
+  ASSERT_EQ(status.chain_hashes_size(), 13) << "a status has room for 14 hashes";
   EXPECT_EQ(status.chain_hashes(12).index(), index);
   EXPECT_EQ(comparisons_, 0);
   integrity_.Heard(StatusOf({.from = kThree, .checkpoints = {ContentAt(5, 8)}}));

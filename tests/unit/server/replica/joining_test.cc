@@ -31,6 +31,7 @@ class Book final : public PeerTransport {
     done(nullptr);
   }
   Stats stats() const override { return {}; }
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override { return {}; }
 
   std::vector<uint64_t> peers() const {
     std::vector<uint64_t> ids;

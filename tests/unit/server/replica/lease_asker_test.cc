@@ -43,6 +43,7 @@ class HeldQuestions final : public PeerTransport {
     for (const int64_t id : request.leases().ids()) asked.back().question.ids.emplace_back(id);
   }
   Stats stats() const override { return {}; }
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override { return {}; }
 
   struct Asked {
     raft::MemberId peer;

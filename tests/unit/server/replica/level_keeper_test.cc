@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <map>
 
 #include "server/replica/codec/downgrade_codec.h"
@@ -14,13 +13,16 @@
 namespace pintle::server::replica {
 namespace {
 
+// That of the next release, which stands in for the one that is being rolled out.
+constexpr uint32_t kNextLevel = kFeatureLevel + 1;
+
 class LevelKeeperTest : public testing::Test {
  protected:
   void SetUp() override {
-    for (size_t place = 0; place < 3; ++place) Restart(place, kRollbackFeatureLevel);
+    for (size_t place = 0; place < 3; ++place) Restart(place, kFeatureLevel);
     cluster_.RunUntilLeader();
     Pass(absl::Minutes(1));
-    for (size_t place = 0; place < 3; ++place) Restart(place, kFeatureLevel);
+    for (size_t place = 0; place < 3; ++place) Restart(place, kNextLevel);
     Settle();
   }
 
@@ -54,9 +56,9 @@ class LevelKeeperTest : public testing::Test {
   uint32_t level() { return cluster_.member(0).whole().feature_level(); }
   void ExpectRiseAfter(absl::Duration time) {
     Pass(time - absl::Minutes(30));
-    EXPECT_EQ(level(), kRollbackFeatureLevel);
-    Pass(absl::Hours(1));
     EXPECT_EQ(level(), kFeatureLevel);
+    Pass(absl::Hours(1));
+    EXPECT_EQ(level(), kNextLevel);
   }
 
   VirtualCluster cluster_{1, {.entries = 2}};
@@ -72,10 +74,15 @@ TEST(LevelKeeper, FoundsAClusterAtTheNewestLevelWithoutItsThirdMember) {
 
 TEST(LevelKeeper, FoundsAClusterThatAConnectedMemberOfThePreviousReleaseCanRun) {
   VirtualCluster cluster(1);
-  for (size_t place = 0; place < 3; ++place)
-    cluster.member(place).SeePeers({{3, kRollbackFeatureLevel}});
+  for (size_t place = 0; place < 2; ++place) {
+    cluster.Crash(place);
+    cluster.member(place).RunRelease(kNextLevel);
+    cluster.member(place).Start();
+    cluster.member(place).SeePeers({{3, kFeatureLevel}});
+  }
+  cluster.Crash(2);  // so that it does not lead
   cluster.RunFor(absl::Seconds(10));
-  EXPECT_EQ(cluster.member(0).whole().feature_level(), kRollbackFeatureLevel);
+  EXPECT_EQ(cluster.member(0).whole().feature_level(), kFeatureLevel);
 }
 
 TEST(LevelKeeper, DoesNotFoundAClusterAgainWhileItsLogIsStillToBeApplied) {
@@ -90,40 +97,18 @@ TEST(LevelKeeper, DoesNotFoundAClusterAgainWhileItsLogIsStillToBeApplied) {
     }
     return member.replica().node().conf_index();
   };
-  const raft::Index founded = run_without_applying(kRollbackFeatureLevel);
+  const raft::Index founded = run_without_applying(kFeatureLevel);
   ASSERT_GT(founded, raft::Index());
-  EXPECT_EQ(run_without_applying(kFeatureLevel), founded);
+  EXPECT_EQ(run_without_applying(kNextLevel), founded);
 }
 
 TEST_F(LevelKeeperTest, RisesAfterADay) { ExpectRiseAfter(absl::Hours(24)); }
-
-TEST_F(LevelKeeperTest, TheWalKeepsItsFormatUntilTheRise) {
-  const auto newest_format_under_load = [this] {
-    char newest = 0;
-    storage::MemoryFileSystem& disk = cluster_.member(0).disk();
-    const std::string folder = "/disk/data/member/log";
-    for (int i = 0; i < 100; ++i) {
-      cluster_.Put(0);
-      cluster_.Run(2);
-      cluster_.member(0).FlushStore();
-      const auto names = disk.List(folder);
-      for (const std::string& name : names.value()) {
-        if (name.ends_with(".wal"))
-          newest = std::max(newest, disk.ReadWhole(folder + "/" + name)->at(8));
-      }
-    }
-    return newest;
-  };
-  EXPECT_EQ(newest_format_under_load(), 2);
-  ExpectRiseAfter(absl::Hours(24));
-  EXPECT_EQ(newest_format_under_load(), 3);
-}
 
 TEST_F(LevelKeeperTest, CountsAcrossCrashesButNotWhileDown) {
   Pass(absl::Hours(10));
   for (size_t place = 0; place < 3; ++place) Stop(place);
   Pass(absl::Hours(30));
-  for (size_t place = 0; place < 3; ++place) Restart(place, kFeatureLevel);
+  for (size_t place = 0; place < 3; ++place) Restart(place, kNextLevel);
   Settle();
   ExpectRiseAfter(absl::Hours(14));
 }
@@ -135,7 +120,7 @@ TEST_F(LevelKeeperTest, PausesWhileAMemberIsDown) {
   Pass(absl::Hours(30));
   EXPECT_EQ(cluster_.member(0).whole().CheckAllUpgraded().message(),
             "member member-3 is not connected");
-  Restart(2, kFeatureLevel);
+  Restart(2, kNextLevel);
   Settle();
   ExpectRiseAfter(absl::Hours(14));
 }
@@ -146,16 +131,16 @@ TEST_F(LevelKeeperTest, WaitsForALearnerThatHasNotStarted) {
               [](const auto& members) { EXPECT_TRUE(members.ok()) << members.status(); });
   Settle();
   Pass(absl::Hours(30));
-  EXPECT_EQ(level(), kRollbackFeatureLevel);
+  EXPECT_EQ(level(), kFeatureLevel);
 }
 
 TEST_F(LevelKeeperTest, BeginsTheDayAgainAfterARollback) {
   Pass(absl::Hours(20));
-  Restart(2, kRollbackFeatureLevel);
-  Settle();
   Restart(2, kFeatureLevel);
   Settle();
-  for (size_t place = 0; place < 3; ++place) Restart(place, kFeatureLevel);
+  Restart(2, kNextLevel);
+  Settle();
+  for (size_t place = 0; place < 3; ++place) Restart(place, kNextLevel);
   Settle();
   ExpectRiseAfter(absl::Hours(24));
 }
@@ -163,21 +148,21 @@ TEST_F(LevelKeeperTest, BeginsTheDayAgainAfterARollback) {
 TEST_F(LevelKeeperTest, FindsARollbackInTheLogThatItWasDownFor) {
   Pass(absl::Hours(20));
   Stop(0);
-  for (const uint32_t release : {kRollbackFeatureLevel, kFeatureLevel}) {
+  for (const uint32_t release : {kFeatureLevel, kNextLevel}) {
     Restart(2, release);
     Settle();
   }
-  Restart(0, kFeatureLevel);
+  Restart(0, kNextLevel);
   Settle();
   EXPECT_GT(cluster_.member(0).whole().upgrade_wait(), absl::Hours(23));
 }
 
 TEST_F(LevelKeeperTest, SeesARollbackThatTheMemberListDoesNotShowYet) {
   Pass(absl::Hours(23.5));
-  running_[3] = kRollbackFeatureLevel;
+  running_[3] = kFeatureLevel;
   Greet();
   Pass(absl::Hours(1));
-  running_[3] = kFeatureLevel;
+  running_[3] = kNextLevel;
   Greet();
   ExpectRiseAfter(absl::Hours(24));
 }
@@ -185,24 +170,24 @@ TEST_F(LevelKeeperTest, SeesARollbackThatTheMemberListDoesNotShowYet) {
 TEST_F(LevelKeeperTest, IsHeldUntilTheDowngradeIsCanceled) {
   Hold("3.6.0");
   Pass(absl::Hours(30));
-  for (size_t place = 0; place < 3; ++place) Restart(place, kFeatureLevel);
+  for (size_t place = 0; place < 3; ++place) Restart(place, kNextLevel);
   Settle();
   Pass(absl::Hours(1));
-  EXPECT_EQ(level(), kRollbackFeatureLevel);
-  Hold("");
   EXPECT_EQ(level(), kFeatureLevel);
+  Hold("");
+  EXPECT_EQ(level(), kNextLevel);
 }
 
 TEST_F(LevelKeeperTest, IgnoresACountThatIsCorruptOrForAnotherLevel) {
-  const std::string texts[] = {"6 86400 1\n", storage::WithChecksum("5 86400 1\n"),
-                               storage::WithChecksum("6 many 1\n")};
+  const std::string texts[] = {"7 86400 1\n", storage::WithChecksum("6 86400 1\n"),
+                               storage::WithChecksum("7 many 1\n")};
   for (size_t place = 0; place < 3; ++place) {
     Stop(place);
     ASSERT_TRUE(storage::WriteDurably(cluster_.member(place).disk(),
                                       std::string("/disk/data") + storage::kUpgradeTimePath,
                                       texts[place])
                     .ok());
-    Restart(place, kFeatureLevel);
+    Restart(place, kNextLevel);
     EXPECT_EQ(cluster_.member(place).whole().upgrade_wait(), absl::Hours(24)) << texts[place];
   }
 }
@@ -211,7 +196,7 @@ TEST_F(LevelKeeperTest, ThePreviousReleaseDoesNotStartAfterTheRise) {
   Pass(absl::Hours(25));
   cluster_.member(2).FlushStore();
   Stop(2);
-  cluster_.member(2).RunRelease(kRollbackFeatureLevel);
+  cluster_.member(2).RunRelease(kFeatureLevel);
   EXPECT_TRUE(absl::IsFailedPrecondition(cluster_.member(2).TryStart()));
 }
 

@@ -84,7 +84,7 @@ Timeline OddTimeline() {
   return timeline;
 }
 
-TEST(MemberCodec, BelowLevel6TheBytesAreThoseOfThePreviousRelease) {
+TEST(MemberCodec, BelowLevel6TheBytesAreThoseOfRelease120) {
   const Records records = RecordsOf(FullList(4));
   EXPECT_EQ(records.size(), 1U);
   EXPECT_EQ(HexOf(records.at("members")),
@@ -93,12 +93,7 @@ TEST(MemberCodec, BelowLevel6TheBytesAreThoseOfThePreviousRelease) {
             "000000030000000000000005000000020000006dff02000000010000007000000000020000000000"
             "00000100000063020000000700000000000000050000000000000063000000000000000409000000"
             "00000000010100000000000000010000000100000075");
-  EXPECT_EQ(InitialMembersRequest(FullList(4)).body, records.at("members"));
-  EXPECT_EQ(HexOf(InitialMembersRequest({}).body), "01000000000000000000000000");
-  EXPECT_EQ(HexOf(MemberChangeRequest({}, 4).body), "01000000000000000000000000000000000000000000");
-  EXPECT_EQ(HexOf(MemberChangeRequest(FullChange(), 4).body),
-            "040900000000000000010100000000000000010000000100000075");
-  EXPECT_EQ(HexOf(FeatureLevelRequest(4).body), "04000000");
+  EXPECT_EQ(HexOf(RecordsOf({}).at("members")), "01000000000000000000000000");
   EXPECT_EQ(HexOf(TimelineRecord(FullTimeline(), 4)),
             "08ffffffffffffffffff01100118feffffffffffffffff0120ac0228808080808020320808011002"
             "18032004320410011801380640014a43010000000001000000080000000000000000000000000000"
@@ -115,7 +110,7 @@ TEST(MemberCodec, FromLevel6OnTheListIsAMessageInARecordOfItsOwn) {
             "000500000000000000221908041109000000000000001a0175200129010000000000000029630000"
             "0000000000");
   EXPECT_EQ(InitialMembersRequest(FullList(6)).body, records.at("member_list"));
-  EXPECT_EQ(HexOf(MemberChangeRequest(FullChange(), 6).body),
+  EXPECT_EQ(HexOf(MemberChangeRequest(FullChange()).body),
             "08041109000000000000001a01752001290100000000000000");
   EXPECT_EQ(HexOf(FeatureLevelRequest(6).body), "0806");
   EXPECT_EQ(HexOf(TimelineRecord(FullTimeline(), 6)),
@@ -140,25 +135,45 @@ TEST(MemberCodec, OtherMessagesAreTheSameAtEveryLevel) {
   }
 }
 
-TEST(MemberCodec, TheKindSaysWhichFormatARequestHas) {
-  for (const uint32_t level : {4, 6}) {
-    const int first_kind = level == 4 ? 200 : 205;
-    EXPECT_EQ(static_cast<int>(InitialMembersRequest(FullList(level)).kind), first_kind);
-    EXPECT_EQ(static_cast<int>(MemberChangeRequest({}, level).kind), first_kind + 1);
-    EXPECT_EQ(static_cast<int>(FeatureLevelRequest(level).kind), first_kind + 2);
-    MemberList list;
-    ASSERT_TRUE(DecodeInitialMembers(InitialMembersRequest(FullList(level)), list));
-    EXPECT_EQ(RecordsOf(list), RecordsOf(FullList(level)));
-    EXPECT_EQ(RecordsOf(ListIn(RecordsOf(list)).value()), RecordsOf(list));
-    MemberChange change;
-    ASSERT_TRUE(DecodeMemberChange(MemberChangeRequest(FullChange(), level), change));
-    EXPECT_EQ(MemberChangeRequest(change, 4).body, MemberChangeRequest(FullChange(), 4).body);
-    uint32_t raised = 0;
-    ASSERT_TRUE(DecodeFeatureLevel(FeatureLevelRequest(level), raised));
-    EXPECT_EQ(raised, level);
-    Timeline timeline;
-    ASSERT_TRUE(DecodeTimeline(TimelineRecord(FullTimeline(), level), timeline));
-    EXPECT_EQ(EncodeTimeline(timeline), EncodeTimeline(FullTimeline()));
+void ExpectFullContent(uint32_t level, const ClusterRequest& members, const ClusterRequest& change,
+                       const ClusterRequest& rise) {
+  MemberList list;
+  ASSERT_TRUE(DecodeInitialMembers(members, list));
+  EXPECT_EQ(RecordsOf(list), RecordsOf(FullList(level)));
+  EXPECT_EQ(RecordsOf(ListIn(RecordsOf(list)).value()), RecordsOf(list));
+  MemberChange decoded;
+  ASSERT_TRUE(DecodeMemberChange(change, decoded));
+  EXPECT_EQ(MemberChangeRequest(decoded).body, MemberChangeRequest(FullChange()).body);
+  uint32_t raised = 0;
+  ASSERT_TRUE(DecodeFeatureLevel(rise, raised));
+  EXPECT_EQ(raised, level);
+  Timeline timeline;
+  ASSERT_TRUE(DecodeTimeline(TimelineRecord(FullTimeline(), level), timeline));
+  EXPECT_EQ(EncodeTimeline(timeline), EncodeTimeline(FullTimeline()));
+}
+
+TEST(MemberCodec, ReadsTheEntriesOfRelease120) {
+  std::string change =
+      absl::HexStringToBytes("040900000000000000010100000000000000010000000100000075");
+  ExpectFullContent(4, {RequestKind{200}, RecordsOf(FullList(4)).at("members")},
+                    {RequestKind{201}, change},
+                    {RequestKind{202}, absl::HexStringToBytes("04000000")});
+  for (const char kind : {'\0', '\5'}) {
+    change[0] = kind;
+    MemberChange decoded;
+    EXPECT_FALSE(DecodeMemberChange({RequestKind::kMemberChange, change}, decoded));
+  }
+}
+
+TEST(MemberCodec, ReadsTheEntriesThatItWrites) {
+  EXPECT_EQ(InitialMembersRequest({}).kind, RequestKind{205});
+  EXPECT_EQ(MemberChangeRequest({}).kind, RequestKind{206});
+  EXPECT_EQ(FeatureLevelRequest(6).kind, RequestKind{207});
+  ExpectFullContent(6, InitialMembersRequest(FullList(6)), MemberChangeRequest(FullChange()),
+                    FeatureLevelRequest(6));
+  for (const int kind : {0, 5}) {
+    MemberChange change{.kind = static_cast<MemberChange::Kind>(kind)};
+    EXPECT_FALSE(DecodeMemberChange(MemberChangeRequest(change), change));
   }
 }
 
@@ -177,10 +192,6 @@ TEST(MemberCodec, BothFormatsHaveTheSameLimits) {
       }
       Timeline timeline;
       EXPECT_EQ(DecodeTimeline(TimelineRecord({.dropped = members}, level), timeline), excess == 0);
-    }
-    for (const int kind : {0, 5}) {
-      MemberChange change{.kind = static_cast<MemberChange::Kind>(kind)};
-      EXPECT_FALSE(DecodeMemberChange(MemberChangeRequest(change, level), change));
     }
   }
 }

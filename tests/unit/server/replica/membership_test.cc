@@ -14,10 +14,10 @@
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/cluster_requests.h"
 #include "server/replica/errors.h"
+#include "server/replica/membership/fixed_layouts.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/membership/member_rules.h"
 #include "server/replica/peers/peer_greeting.h"
-#include "server/replica/previous_release/fixed_layouts.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -344,10 +344,10 @@ TEST_F(ClusterTest, AMemberWithoutItsDataCannotSpeakForTheOneThatItWas) {
 
 TEST_F(ClusterTest, AChangeOfVotersCountsWhenTheJointConfigurationIsLeft) {
   cluster_->Begin(InitialMembersRequest(Three()));
-  EXPECT_TRUE(cluster_->Change(10, MemberChangeRequest(Add(4), 4), /*joint=*/false));
+  EXPECT_TRUE(cluster_->Change(10, MemberChangeRequest(Add(4)), /*joint=*/false));
   EXPECT_EQ(cluster_->FinishChange(), std::nullopt);
   const MemberChange remove{.kind = ChangeKind::kRemove, .id = 2};
-  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove, 4), /*joint=*/true));
+  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove), /*joint=*/true));
   EXPECT_THAT(Ids(*cluster_->list()), ElementsAre(1, 2, 3, 4));
   Write();
   Open();  // a crash in between
@@ -370,7 +370,7 @@ TEST_F(ClusterTest, TheRiseConvertsTheRecordAndKeepsAChangeInProgress) {
   list.feature_level = 4;
   cluster_->Begin(InitialMembersRequest(list));
   const MemberChange remove{.kind = ChangeKind::kRemove, .id = 2};
-  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove, 4), /*joint=*/true));
+  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove), /*joint=*/true));
   EXPECT_EQ(store_->GetMeta(kMemberListMeta), std::nullopt);
   cluster_->RaiseFeatureLevel(FeatureLevelRequest(6));
   Write();
@@ -379,9 +379,8 @@ TEST_F(ClusterTest, TheRiseConvertsTheRecordAndKeepsAChangeInProgress) {
   EXPECT_FALSE(DecodeFixedMemberList(store_->GetMeta(kMembersMeta).value(), list))
       << "release 1.2.0 must stop at this record";
   EXPECT_EQ(cluster_->FinishChange(), 11U);
-  // A change may have been proposed before the rise was applied.
-  EXPECT_TRUE(cluster_->Change(12, MemberChangeRequest(Add(4), 4), /*joint=*/false));
-  EXPECT_TRUE(cluster_->Change(13, MemberChangeRequest(Add(5), 6), /*joint=*/false));
+  EXPECT_TRUE(cluster_->Change(12, MemberChangeRequest(Add(4)), /*joint=*/false));
+  EXPECT_TRUE(cluster_->Change(13, MemberChangeRequest(Add(5)), /*joint=*/false));
   EXPECT_THAT(Ids(ReadMemberList(*store_).value()), ElementsAre(1, 3, 4, 5));
 }
 
@@ -420,9 +419,7 @@ TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
     EXPECT_TRUE(store->Write(kv::Sequence(3), 1).ok());
     store->Publish();
     EXPECT_EQ(store->GetMeta(kTakenOverMeta), std::nullopt);
-    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 3).body, "\5alice\6leader");
-    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 4).body, "\0\0\5alice\6leader"s);
-    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 6).body, "\n\17\n\5alice\22\6leader");
+    EXPECT_EQ(MigrationEndRequest(store->view()->auth()).body, "\n\17\n\5alice\22\6leader");
     return store->hash();
   };
   const ClusterRequest level_3{RequestKind::kTakenOver, "\5alice\6leader"};

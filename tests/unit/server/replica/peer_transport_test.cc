@@ -649,7 +649,7 @@ TEST_F(PeerTransportTest, AMemberWithoutItsDataIsToldAndAnswersNobody) {
 
 TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
   auto newer = OptionsOf(1);
-  newer.lowest_version = 2;
+  newer.lowest_version = 3;
   newer.highest_version = 4;
   const auto one = Make(newer);
   auto older = OptionsOf(2);
@@ -659,67 +659,15 @@ TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
   EXPECT_TRUE(Connect(*two, *one));
 }
 
-Hello ReadHello(tcp::socket& socket) {
-  std::string bytes;
-  Frame frame;
-  while (TakeFrame(bytes, kLargestHelloBytes, frame) == FrameCheck::kIncomplete)
-    asio::read(socket, asio::dynamic_buffer(bytes), asio::transfer_at_least(1));
-  Hello hello;
-  EXPECT_TRUE(DecodeHello(frame, hello));
-  return hello;
-}
-
-// The next release will understand only protocol 3, and the previous one does only protocol 2.
-TEST_F(PeerTransportTest, OffersProtocolTwoOnlyBelowTheNewFeatureLevel) {
-  for (const uint32_t level : {4, 6}) {
-    asio::io_context io;
-    tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
-    const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2)}, .feature_level = level});
-    tcp::socket link = acceptor.accept();
-    EXPECT_EQ(ReadHello(link).lowest_version, level == 4 ? 2U : 3U);
-  }
-}
-
-// Otherwise members of 1.2.0 that return would keep serving the old timeline.
-TEST_F(PeerTransportTest, OffersProtocolTwoToADroppedMemberAtAnyLevel) {
-  asio::io_context io;
-  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
-  const auto one = Make(OptionsOf(1), {.dropped = {PeerOf(2)}, .feature_level = 6});
-  tcp::socket link = acceptor.accept();
-  EXPECT_EQ(ReadHello(link).lowest_version, 2U);
-}
-
-// The connected process is a clone, or its connection has outlived a reboot.
-TEST_F(PeerTransportTest, ChecksInProtocolTwoWhetherAPeerWasRolledBack) {
-  asio::io_context io;
-  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
-  const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2)}});
-  const tcp::socket link = acceptor.accept();  // without a response, it is not dialed again
-  Hello hello = kGoodHello;
-  Stranger upgraded(ports_[0]);
-  upgraded.Greet(hello);
-  ASSERT_TRUE(upgraded.IsAccepted());
-  hello.highest_version = 2;
-  hello.process = ProcessId(7);
-  Stranger rolled_back(ports_[0]);
-  rolled_back.Greet(hello);
-  EXPECT_THAT(rolled_back.RefusalText(), HasSubstr("checking which one responds"));
-  tcp::socket check = acceptor.accept();
-  const Hello received = ReadHello(check);
-  EXPECT_TRUE(received.is_check);
-  EXPECT_EQ(received.lowest_version, 2U);
-}
-
 // Even if it has been removed: any other reason would make it exit.
 TEST_F(PeerTransportTest, TellsATooOldMemberWhatToDo) {
   const auto one = Make(OptionsOf(1), {.removed = {raft::MemberId(2)}});
-  const std::string hello = EncodeHello(kGoodHello);
-  const std::string body = hello.substr(kFrameHeadBytes + 1);
-  constexpr size_t kProcessAndFlagBytes = 9;
+  Hello hello = kGoodHello;
+  hello.lowest_version = 1;
+  hello.highest_version = 2;
   Stranger old(ports_[0]);
-  old.Write(MakeFrame(static_cast<FrameKind>(hello[kFrameHeadBytes]),
-                      body.substr(0, body.size() - kProcessAndFlagBytes)));
-  EXPECT_THAT(old.RefusalText(), HasSubstr("member 2 runs a release before 1.2.0"));
+  old.Greet(hello);
+  EXPECT_THAT(old.RefusalText(), HasSubstr("member 2 runs a release before 1.3.0"));
 }
 
 TEST_F(PeerTransportTest, AMemberBelowTheFeatureLevelIsRefused) {

@@ -102,7 +102,6 @@ class ReplicaNodeTest : public ::testing::Test {
     member.election_timeout_ms = 500;
     options.host = host_;
     member.feature_level = feature_levels_[place];
-    member.founding_level = founding_level_;
     options.make_transport = [peers](net::EventLoop& loop) {
       return std::make_unique<AsioPeerTransport>(loop, peers);
     };
@@ -163,7 +162,6 @@ class ReplicaNodeTest : public ::testing::Test {
   std::vector<ClusterMember> members_;
   uint64_t cluster_id_ = 0;
   std::array<uint32_t, kMembers> feature_levels_{kFeatureLevel, kFeatureLevel, kFeatureLevel};
-  uint32_t founding_level_ = kFeatureLevel;
   std::array<std::unique_ptr<ReplicaNode>, kMembers> nodes_;
 };
 
@@ -252,26 +250,22 @@ TEST_F(ReplicaNodeTest, AStoreOnDiskGoesOnWhereItWas) {
 
 TEST_F(ReplicaNodeTest, TheLiveHandshakeDecidesWhetherAMemberIsUpgraded) {
   KeepStoresOnDisk();
-  feature_levels_[2] = kRollbackFeatureLevel;
-  founding_level_ = kRollbackFeatureLevel;
   ASSERT_NO_FATAL_FAILURE(StartAll());
+  ASSERT_TRUE(Eventually([this] { return node(0).CheckAllUpgraded().ok(); }));
+  for (const size_t place : {0, 1}) {
+    nodes_[place].reset();
+    feature_levels_[place] = kFeatureLevel + 1;
+    ASSERT_NO_FATAL_FAILURE(Start(place));
+  }
   const auto says = [this](const std::string& text) {
     return Eventually([&] { return node(0).CheckAllUpgraded().message() == text; });
   };
   EXPECT_TRUE(says("member m2 runs an earlier release"));
   nodes_[2].reset();
   EXPECT_TRUE(says("member m2 is not connected"));
-  feature_levels_[2] = kFeatureLevel;
+  feature_levels_[2] = kFeatureLevel + 1;
   ASSERT_NO_FATAL_FAILURE(Start(2));
   EXPECT_TRUE(says(""));
-
-  for (const size_t place : {1, 2}) nodes_[place].reset();
-  feature_levels_[2] = kRollbackFeatureLevel;
-  ASSERT_NO_FATAL_FAILURE(Start(2));
-  EXPECT_TRUE(Eventually([this] {
-    return node(0).peer_stats().feature_levels ==
-           std::map<uint64_t, uint32_t>{{members_[2].id, kRollbackFeatureLevel}};
-  }));
 }
 
 TEST_F(ReplicaNodeTest, WithoutAQuorumRequestsTimeOutAndNothingIsReadThatMayBeOld) {

@@ -296,33 +296,6 @@ TEST_F(SpaceSharingTest, LeavesPlainKeysToTheQuota) {
   EXPECT_EQ(view()->Alarms().size(), 1);
 }
 
-TEST_F(SpaceSharingTest, BlocksWithoutARecordWhileThePreviousReleaseMayReturn) {
-  VirtualMember member(raft::MemberId(1), {raft::MemberId(1)}, /*seed=*/1, {});
-  member.RunRelease(kFeatureLevel);
-  member.Configure([](MemberOptions& options) { options.quota_bytes = kQuota; });
-  member.Start();
-  const auto put = [&](const std::string& key) {
-    etcdserverpb::PutRequest request;
-    request.set_key(key);
-    request.set_value(std::string(kPercent, 'v'));
-    absl::Status status = absl::UnknownError("no response");
-    member.Propose(RequestKind::kPut, request.SerializeAsString(),
-                   [&](const auto& applied) { status = applied.status(); });
-    for (int tick = 0; tick < 40; ++tick) {
-      member.PassTime(absl::Milliseconds(10));
-      member.Tick();
-      member.WriteLog();
-      member.ApplyBatch();
-    }
-    return status;
-  };
-  ASSERT_TRUE(put("/registry/namespaces/default").ok());
-  for (int i = 0; put(kReports + std::to_string(i)).ok();) ++i;
-  EXPECT_EQ(member.whole().feature_level(), kRollbackFeatureLevel);
-  EXPECT_THAT(member.whole().space_report().blocked, ElementsAre(kReportsName));
-  EXPECT_FALSE(member.store().GetMeta("space").has_value());
-}
-
 TEST_F(SpaceSharingTest, RejectsOnlyThePrefixThatIsOverItsBudget) {
   Start([](MemberOptions& options) { options.prefix_budgets = {{"a/", 10'000}, {"b/", 10'000}}; });
   EXPECT_EQ(CreateUntilRejected("a/"), OverBudget("a/", 10'000));

@@ -64,10 +64,7 @@ MemberOptions VirtualMember::Options() {
   options.retention = retention_;
   options.avoid_leadership = avoids_leadership_;
   options.force_new_cluster = force_alone_;
-  if (feature_level_) {
-    options.feature_level = *feature_level_;
-    options.founding_level = kRollbackFeatureLevel;
-  }
+  options.feature_level = feature_level_;
   options.content_check_interval = absl::Seconds(20);  // of a clock that mostly stands still
   host_.open_backend =
       [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {

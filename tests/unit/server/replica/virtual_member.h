@@ -66,7 +66,8 @@ class Outbox final : public PeerTransport {
     response.mutable_timeline_status()->set_member(to.value());
     done(&response);
   }
-  Stats stats() const override { return {.feature_levels = peer_levels}; }
+  Stats stats() const override { return {}; }
+  std::map<uint64_t, uint32_t> ConnectedLevels() const override { return peer_levels; }
   std::map<uint64_t, uint32_t> peer_levels;  // as if from handshakes
   int clock_requests = 0;
   std::vector<raft::Message> TakeAll() { return std::exchange(messages_, {}); }
@@ -132,7 +133,7 @@ class VirtualMember {
   // From the next start on: --force-new-cluster.
   void ForceAlone(bool on = true) { force_alone_ = on; }
   void AvoidLeadership() { avoids_leadership_ = true; }  // likewise
-  // From the next start on. It founds a cluster that is as after an upgrade.
+  // From the next start on. A level above kFeatureLevel stands for a later release.
   void RunRelease(uint32_t feature_level) { feature_level_ = feature_level; }
   void SeePeers(std::map<uint64_t, uint32_t> levels) { outbox_.peer_levels = std::move(levels); }
   // From the next start on.
@@ -211,7 +212,7 @@ class VirtualMember {
   bool crashing_ = false;
   bool force_alone_ = false;
   bool avoids_leadership_ = false;
-  std::optional<uint32_t> feature_level_;
+  uint32_t feature_level_ = kFeatureLevel;
   std::function<void(MemberOptions&)> configure_;
   std::unique_ptr<Member> member_;
 };

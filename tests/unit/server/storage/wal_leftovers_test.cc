@@ -23,22 +23,24 @@ constexpr size_t kReusedSegmentBytes = 16384;
 // A log that keeps only its newest entry while it is filled, so that its files go round.
 class CyclingLog {
  public:
-  explicit CyclingLog(bool allows_leftovers, size_t sector_bytes = kWalAlign)
-      : allows_leftovers_(allows_leftovers), sector_bytes_(sector_bytes) {
+  // Unless it reuses files, the disk counts as nearly full, so every segment begins with zeros.
+  explicit CyclingLog(bool reuses_files, size_t sector_bytes = kWalAlign)
+      : reuses_files_(reuses_files), sector_bytes_(sector_bytes) {
     EXPECT_TRUE(files.MakeFolder("/data").ok());
+    if (!reuses_files) files.SetRoom(uint64_t{1} << 30);
     Open();
   }
 
   WalContents Open() {
     wal_.reset();
     WalContents contents;
-    const WalOptions options{.first_segment_bytes = kReusedSegmentBytes,
-                             .largest_segment_bytes = kReusedSegmentBytes,
-                             .sector_bytes = sector_bytes_,
-                             .segment_slack_bytes = sector_bytes_,
-                             .prepare_inline = true};
+    WalOptions options{.first_segment_bytes = kReusedSegmentBytes,
+                       .largest_segment_bytes = kReusedSegmentBytes,
+                       .sector_bytes = sector_bytes_,
+                       .segment_slack_bytes = sector_bytes_,
+                       .prepare_inline = true};
+    if (!reuses_files_) options.keep_free_bytes = UINT64_MAX;
     wal_ = Wal::Open(files, kFolder, kIdentity, options, contents).value();
-    if (allows_leftovers_) wal_->AllowLeftovers();
     return contents;
   }
   void Append(const std::string& payload) {
@@ -73,7 +75,7 @@ class CyclingLog {
   MemoryFileSystem files;
 
  private:
-  const bool allows_leftovers_;
+  const bool reuses_files_;
   const size_t sector_bytes_;
   std::unique_ptr<Wal> wal_;
 };
@@ -94,13 +96,13 @@ TEST(WalLeftovers, GoldenTable) {
   EXPECT_TRUE(DecodeLeftovers(kIdentity, 4, segment).empty());
 }
 
-TEST(WalLeftovers, AreKeptOnlyIfAllowed) {
-  for (const bool allowed : {false, true}) {
-    CyclingLog log(allowed);
+TEST(WalLeftovers, AreKeptOnlyInAReusedFile) {
+  for (const bool is_reused : {false, true}) {
+    CyclingLog log(is_reused);
     for (int i = 0; i < 4; ++i) log.FillSegment(kFiller);
     log.FillSegment("short");
-    EXPECT_EQ(log.NewestFormat(), allowed ? 3 : 2);
-    EXPECT_EQ(log.Newest().find(kFiller) != std::string::npos, allowed);
+    EXPECT_EQ(log.NewestFormat(), is_reused ? 3 : 2);
+    EXPECT_EQ(log.Newest().find(kFiller) != std::string::npos, is_reused);
     EXPECT_THAT(log.Open().findings, ::testing::IsEmpty());
   }
 }
@@ -195,11 +197,11 @@ TEST(WalLeftovers, ACollidingHashHidesNoBatch) {
 
 // Writes some batches into a segment, and then loses or garbles some of their sectors, or of those
 // behind them. Returns what recovery makes of it, with indexes relative to the first of them.
-auto RecoverFromFaults(bool allows_leftovers, uint64_t seed) {
+auto RecoverFromFaults(bool reuses_files, uint64_t seed) {
   std::mt19937_64 random(seed);
-  CyclingLog log(allows_leftovers);
+  CyclingLog log(reuses_files);
   for (int i = 0; i < 3; ++i) log.FillSegment(kFiller);
-  EXPECT_EQ(log.NewestFormat(), allows_leftovers ? 3 : 2);
+  EXPECT_EQ(log.NewestFormat(), reuses_files ? 3 : 2);
   const uint64_t last = log.Open().entries.back().id.index.value();
   const std::string before = log.Newest();
   for (uint64_t count = 1 + random() % 3; count > 0; --count)

@@ -36,7 +36,6 @@ class WalTest : public ::testing::Test {
     auto opened = Wal::Open(files_, folder_, identity, options_, applied, contents_);
     if (!opened.ok()) return opened.status();
     wal_ = *std::move(opened);
-    if (allows_leftovers_) wal_->AllowLeftovers();
     return absl::OkStatus();
   }
   void MustAppend(const std::vector<raft::Entry>& entries, bool sync = true,
@@ -67,7 +66,6 @@ class WalTest : public ::testing::Test {
                       .largest_segment_bytes = 4096,
                       .sector_bytes = 512,
                       .prepare_inline = true};
-  bool allows_leftovers_ = false;
   std::unique_ptr<Wal> wal_;
   WalContents contents_;
 };
@@ -141,7 +139,6 @@ class WalModelTest : public WalTest {
     options_.largest_segment_bytes = options_.first_segment_bytes * (1 + random_() % 3);
     options_.prepare_inline = seed % 2 == 0;
     options_.sector_bytes = seed % 3 == 0 ? 4096 : 512;
-    allows_leftovers_ = seed % 4 < 2;
     model_.clear();
     members_.clear();
     base_ = 0;

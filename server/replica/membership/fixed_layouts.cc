@@ -1,4 +1,4 @@
-#include "server/replica/previous_release/fixed_layouts.h"
+#include "server/replica/membership/fixed_layouts.h"
 
 #include <string_view>
 #include <vector>
@@ -33,6 +33,14 @@ void PutMember(std::string& out, const ClusterMember& member) {
   PutTexts(out, member.client_urls);
 }
 
+void PutChange(std::string& out, const MemberChange& change) {
+  out.push_back(static_cast<char>(change.kind));
+  base::AppendFixed64(out, change.id);
+  out.push_back(change.learner ? '\1' : '\0');
+  base::AppendFixed64(out, change.replaces);
+  PutTexts(out, change.peer_urls);
+}
+
 }  // namespace
 
 std::string EncodeFixedMemberList(const MemberList& list) {
@@ -44,33 +52,7 @@ std::string EncodeFixedMemberList(const MemberList& list) {
   for (const uint64_t id : list.removed) base::AppendFixed64(out, id);
   if (!list.pending) return out;
   base::AppendFixed64(out, list.pending->request_id);
-  return out + EncodeFixedMemberChange(list.pending->change);
-}
-
-std::string EncodeFixedMemberChange(const MemberChange& change) {
-  std::string out(1, static_cast<char>(change.kind));
-  base::AppendFixed64(out, change.id);
-  out.push_back(change.learner ? '\1' : '\0');
-  base::AppendFixed64(out, change.replaces);
-  PutTexts(out, change.peer_urls);
-  return out;
-}
-
-std::string EncodeFixedFeatureLevel(uint32_t level) {
-  std::string out;
-  base::AppendFixed32(out, level);
-  return out;
-}
-
-std::string EncodeFixedPasswords(const kv::auth::AuthState& auth, uint32_t feature_level) {
-  std::string out(feature_level >= 4 ? 2 : 0, '\0');  // an empty pair: the auth revision stays
-  for (const auto& [name, user] : auth.users()) {
-    if (user->no_password || user->password_hash.empty()) continue;
-    for (const std::string& text : {name, user->password_hash}) {
-      base::AppendVarint(out, text.size());
-      out += text;
-    }
-  }
+  PutChange(out, list.pending->change);
   return out;
 }
 
