@@ -25,7 +25,6 @@ case $scope in
     chromium-headless-shell  # tests/e2e/web_ui/test_page.py
     python3-grpcio python3-yaml  # tests/e2e/security/grpc_peers.py, tests/upstream/components
     mmdebstrap openssh-client zsh  # tests/release/package
-    libyaml-cpp-dev prometheus-cpp-dev  # release 1.2.0, which tests/release/upgrade builds
   ) ;;
 esac
 

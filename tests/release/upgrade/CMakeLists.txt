@@ -5,14 +5,8 @@ endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/test_data.py)
 set(rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE)
-# Its first run builds release 1.3.0.
+# The first run of these builds release 1.3.0.
 pintle_process_test(upgrade_rolling ${rolling} COMMAND ${here}/run)
-# The first run of these builds release 1.2.0.
-pintle_process_test(upgrade_from_1_2 ${rolling} COMMAND ${here}/run --from 80c55c04)
 pintle_process_test(upgrade_level LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_feature_level.py)
-pintle_process_test(upgrade_peers LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_peer_protocol.py)
-pintle_process_test(upgrade_archive LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_archive.py)
-pintle_process_test(upgrade_epochs LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_epochs.py)
 pintle_process_test(upgrade_salvage LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_salvage_sources.py)
-pintle_process_test(upgrade_refusal LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_refusal.py)
 pintle_process_test(upgrade_workloads LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_stored_workloads.py)

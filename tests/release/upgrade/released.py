@@ -13,8 +13,6 @@ from tests.lib.processes import ROOT, fetch_etcd
 RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04", "a7255eb1")
 # 1.3.0. It has this version's feature level, so its members can always take over again.
 PREVIOUS = RELEASES[-1]
-# 1.2.0, the oldest whose members run beside those of this version. They can take over again until the level rises to 6.
-LAST_OF_LEVEL_5 = "80c55c04"
 
 
 def build(folder: str, *targets: str, options: tuple[str, ...] = ()) -> None:

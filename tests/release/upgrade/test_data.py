@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.lib.deadline import wait_for
 from tests.lib.processes import main, pintle, temporary_directory
 from tests.release.upgrade import kept, released
 from tests.release.upgrade.kept import ROOT_USER, KeptCluster, encoded, first_difference, member
@@ -108,7 +107,7 @@ class DataTest(unittest.TestCase):
                *(a for a in cluster.member_arguments(0) if a.startswith(("--name", "--initial"))))
         cluster.start()
         now = member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"])
-        wait_for("the level of the previous release", lambda: self.upgrade_state(cluster) == ("rising", 5))
+        self.assertEqual(self.upgrade_state(cluster), ("finished", 6))
         its_own = {key: now[key] for key in ("cluster", "members")}
         self.compare({**told["content"], **its_own}, now)
 
@@ -192,13 +191,22 @@ class DataTest(unittest.TestCase):
                 for name in ("m1.keyring", "m2.keyring"):
                     self.assertEqual(json.loads((out / name).read_text()), json.loads((folder / expected / name).read_text()))
 
-    def test_old_data_stays_at_the_level_of_the_previous_release(self) -> None:
+    def test_old_data_has_risen_when_it_serves(self) -> None:
         for commit in ("d854916", "9b2948c", "80c55c04"):
             with self.subTest(commit):
                 cluster = self.cluster(self.unpack(commit, "three")[0], 3)
                 Path(cluster.data_dir(0), "format-3").touch()  # `pintle member run` of 1.1.0 and 1.2.0 left it
-                cluster.start()
-                wait_for("level 5", lambda cluster=cluster: self.upgrade_state(cluster) == ("rising", 5))
+                for i in (0, 1):
+                    cluster.start_member(i)
+                cluster.wait_ready(0)
+                self.assertEqual(self.upgrade_state(cluster), ("finished", 6))
+                member(cluster, 0).put("after", "the rise")
+                # The third member has no epochs yet, and its WAL starts at the first entry.
+                cluster.start_member(2)
+                cluster.wait_ready(2)
+                self.assertEqual(cluster.gateway(2).get("after"), b"the rise")
+                for process in cluster.members:
+                    self.assertNotRegex(process.log(), "rebuilding the store|the members disagree|set aside")
                 cluster.stop()
 
     def upgrade_state(self, cluster: KeptCluster) -> tuple[str | None, int | None]:

@@ -1,19 +1,27 @@
-"""Backups of release 1.2.0 have no epochs. A salvage uses them, but only for what they can share with the member."""
+"""Backups from below feature level 6 have no epochs. A salvage uses them, but only for what they can share with the member.
 
+Release 1.3.0 writes such backups after it has restored an older one."""
+
+import os
 import shutil
 
 from tests.e2e.operations.damaged_member import DamagedMemberTest
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, pintle
-from tests.release.upgrade import released
+from tests.release.upgrade import kept, released
 
 LOSSES = 3
 
 
 class SalvageSources(DamagedMemberTest):
+    def restore_old_backup(self, commit: str) -> None:
+        sample = self.new_path()
+        shutil.unpack_archive(os.path.join(kept.DATA, commit, "three.tar.xz"), sample)
+        self.command("snapshot", "restore", sample / kept.BACKUP)
+
     def previous_writes(self, *tags: str) -> str:
         """Returns the backup that follows them."""
-        self.member.start(*self.flags, program=released.binary(released.LAST_OF_LEVEL_5))
+        self.member.start(*self.flags, program=released.binary(released.PREVIOUS))
         self.put(*tags)
         backup = str(self.backup())
         self.member.stop()
@@ -27,8 +35,10 @@ class SalvageSources(DamagedMemberTest):
         return self.command("salvage", self.new_path(), *(f"--from={source}" for source in sources), status=status)
 
     def test_before_and_after_the_rise(self) -> None:
+        self.restore_old_backup("9b2948c")
         foreign = self.previous_writes("first1", "a2")
         shutil.rmtree(self.member.data_dir)
+        self.restore_old_backup("80c55c04")
         own = self.previous_writes("first1", "a1")
         image = shutil.copytree(self.member.data_dir, self.new_path())
         clone = self.previous_writes("b2")
@@ -40,8 +50,6 @@ class SalvageSources(DamagedMemberTest):
         shutil.rmtree(self.member.data_dir)
         shutil.move(image, self.member.data_dir)
         self.start()
-        wait_for("the upgrade", lambda: (self.status()["upgrade"] or {}).get("state") == "rising")
-        self.command("upgrade", "finish")
         wait_for("the first epoch", lambda: "\nepoch 1:" in pintle("inspect", "snapshot", self.backup()).stdout)
         self.put("b1")
         self.member.stop()

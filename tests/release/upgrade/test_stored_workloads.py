@@ -67,7 +67,7 @@ class StoredWorkloadsTest(unittest.TestCase):
     def setUp(self) -> None:
         self.cluster = Cluster(temporary_directory(self.addCleanup), 1, secure=True)
         self.addCleanup(self.cluster.stop)
-        self.run_binary(released.binary(released.LAST_OF_LEVEL_5))
+        self.run_binary(released.binary(released.PREVIOUS))
         self.api = self.cluster.api()
         self.api.request("POST", CORE + "/serviceaccounts", {"metadata": {"name": "default"}})
 
