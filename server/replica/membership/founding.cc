@@ -77,8 +77,7 @@ absl::StatusOr<Founding> DecideFounding(const Founder& self,
       ++lists;
       if (!self.restores) undecided.push_back(other.name + " has data, but too few others do");
     } else if (!other.body->has_no_data) {
-      undecided.push_back(other.name +
-                          " may have data or an archive, or runs release 1.2.0; see its log");
+      undecided.push_back(other.name + " may have data or an archive; see its log");
     }
   }
   // One list may be outdated. If this member has joined before, one of any majority has seen that.

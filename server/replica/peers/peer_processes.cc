@@ -10,7 +10,6 @@ namespace {
 constexpr size_t kMaxProcessClaims = 64;
 constexpr int kSuspiciousTakeovers = 6;
 
-// Release 1.2.0 reads the URL at its start.
 std::string CloneText(raft::MemberId member, const std::string& url, const std::string& source) {
   return absl::StrFormat(
       "%s is the peer URL of member %x, and another process responds there. The process that "
