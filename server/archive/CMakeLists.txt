@@ -43,6 +43,7 @@ pintle_sources(pintle_archive
     reader/own_series.cc
     reader/read_ahead.cc
     reader/series.cc
+    reader/record_blocks.cc
     reader/series_walk.cc
     reader/time_search.cc
     writer/archiver.cc

@@ -2,7 +2,6 @@
 
 #include <deque>
 #include <string>
-#include <vector>
 
 #include "base/status_macros.h"
 
@@ -18,21 +17,36 @@ absl::StatusOr<Extent> ReplayedChanges::ReadChanges(const ChangeQuery& query,
 
 absl::StatusOr<Extent> ReplayedChanges::ReadBackward(const ChangeQuery& query, bool only_deletions,
                                                      const VisitEarlier& visit) const {
-  std::deque<std::string> bytes;
-  std::vector<Change> changes;
-  const auto keep = [&](const Change& change) {
-    if (only_deletions && !change.id.tombstone) return absl::OkStatus();
-    Change& kept = changes.emplace_back(change);
-    kept.encoded = bytes.emplace_back(change.encoded);
-    kept.author = bytes.emplace_back(change.author);
-    return kv::ParseKeyValue(kept.encoded, kept.pair) ? absl::OkStatus()
-                                                      : absl::DataLossError("a record is corrupt");
+  constexpr size_t kMaxKept = 100'000;
+  struct Kept {
+    Change change;
+    std::string encoded;
+    std::string author;
   };
-  PINTLE_ASSIGN_OR_RETURN(Extent extent, ReadChanges(query, keep));
-  for (bool goes_on = true; goes_on && !changes.empty(); changes.pop_back()) {
-    PINTLE_ASSIGN_OR_RETURN(goes_on, visit(changes.back()));
+  // Each round visits the last records before `end`, which counts the matching records.
+  for (size_t end = SIZE_MAX;;) {
+    std::deque<Kept> kept;
+    size_t count = 0;
+    const auto keep = [&](const Change& change) {
+      if ((only_deletions && !change.id.tombstone) || count == end) return absl::OkStatus();
+      ++count;
+      if (kept.size() == kMaxKept) kept.pop_front();
+      kept.push_back({change, std::string(change.encoded), std::string(change.author)});
+      return absl::OkStatus();
+    };
+    PINTLE_ASSIGN_OR_RETURN(Extent extent, ReadChanges(query, keep));
+    end = count - kept.size();
+    for (; !kept.empty(); kept.pop_back()) {
+      Change& change = kept.back().change;
+      change.encoded = kept.back().encoded;
+      change.author = kept.back().author;
+      if (!kv::ParseKeyValue(change.encoded, change.pair))
+        return absl::DataLossError("a record is corrupt");
+      PINTLE_ASSIGN_OR_RETURN(const bool goes_on, visit(change));
+      if (!goes_on) return extent;
+    }
+    if (end == 0) return extent;
   }
-  return extent;
 }
 
 absl::StatusOr<Values> ReplayedChanges::ValuesAt(int64_t revision, const KeyFilter& keys) const {

@@ -1,5 +1,6 @@
 // ReplayedChanges: the ChangeSource of something that can only be read from its beginning, such as
-// a backup. Each call reads all of it. ReadBackward keeps the matching records in memory.
+// a backup. Each call reads all of it. ReadBackward does so for every 100,000 records that it
+// visits.
 #pragma once
 
 #include <cstdint>

@@ -80,7 +80,7 @@ absl::Status SeriesWalk::ReadParts(IndexKind kind, std::vector<Revisions> parts,
 absl::StatusOr<bool> SeriesWalk::ReadValues(const IndexReader::Index& index, Revisions range) {
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Contents> values, deps_.indexes.ReadValues(index));
   if (!values) return false;
-  const std::optional<std::vector<StoredRecord>> records = RecordsOf(values->entries);
+  const std::optional<RecordBlocks> records = RecordBlocks::Of(values->entries);
   if (records) PINTLE_RETURN_IF_ERROR(Visit(*values, *records, range, absl::InfiniteFuture()));
   return records.has_value();
 }
@@ -132,7 +132,7 @@ absl::StatusOr<bool> SeriesWalk::ReadSlices(const std::vector<Slice>& slices) {
       break;
     }
     const absl::StatusOr<Contents> contents = reads.Next();
-    const absl::StatusOr<std::vector<StoredRecord>> records = CheckSegment(*segment, contents);
+    const absl::StatusOr<RecordBlocks> records = CheckSegment(*segment, contents);
     if (!records.ok()) {
       if (!IsUnusableFile(records.status())) return records.status();
       unusable_ = records.status();
@@ -141,7 +141,7 @@ absl::StatusOr<bool> SeriesWalk::ReadSlices(const std::vector<Slice>& slices) {
       return false;
     }
     // There is no telling which of the two files is the cluster's.
-    if (!deps_.indexes.Accept(*segment, *contents, *records))
+    if (!deps_.indexes.Accept(*segment, *contents, records->first_of_revisions))
       return CorruptFile(deps_.series.Path(*segment),
                          "and a file next to it have different histories");
     PINTLE_RETURN_IF_ERROR(Visit(*contents, *records, range, segment->time));
@@ -150,13 +150,12 @@ absl::StatusOr<bool> SeriesWalk::ReadSlices(const std::vector<Slice>& slices) {
   return true;
 }
 
-absl::StatusOr<std::vector<StoredRecord>> SeriesWalk::CheckSegment(
-    const FileName& name, const absl::StatusOr<Contents>& contents) {
+absl::StatusOr<RecordBlocks> SeriesWalk::CheckSegment(const FileName& name,
+                                                      const absl::StatusOr<Contents>& contents) {
   PINTLE_RETURN_IF_ERROR(contents.status());
-  std::vector<StoredRecord> records =
-      RecordsOf(contents->entries).value_or(std::vector<StoredRecord>());
+  RecordBlocks records = RecordBlocks::Of(contents->entries).value_or(RecordBlocks());
   int64_t reached = name.first - 1;
-  for (const StoredRecord& record : records)
+  for (const StoredRecord& record : records.first_of_revisions)
     reached += record.id.revision.main == reached + 1 ? 1 : 0;
   if (reached != name.last) return CorruptFile(deps_.series.Path(name), "has a malformed record");
   return records;
@@ -177,7 +176,7 @@ absl::StatusOr<int64_t> SeriesWalk::ReadBase(const FileName& base, Revisions ran
   ReadAhead reads(deps_.files, paths, deps_.parallel_reads / 2);
   for (size_t i = 0; i < paths.size() && !is_stopped_; ++i) {
     absl::StatusOr<Contents> piece = reads.Next();
-    const auto records = piece.ok() ? RecordsOf(piece->entries) : std::nullopt;
+    const auto records = piece.ok() ? RecordBlocks::Of(piece->entries) : std::nullopt;
     if (piece.ok() && !records) piece = CorruptFile(paths[i], "has a malformed record");
     PINTLE_RETURN_IF_ERROR(NoteDamage(piece.status()));
     if (!records) return INT64_MAX;
@@ -191,8 +190,18 @@ absl::Status SeriesWalk::NoteDamage(const absl::Status& status) {
   return IsUnusableFile(status) ? absl::OkStatus() : status;
 }
 
-absl::Status SeriesWalk::Visit(const Contents& file, const std::vector<StoredRecord>& records,
-                               Revisions range, absl::Time time) {
+absl::Status SeriesWalk::Visit(const Contents& file, const RecordBlocks& records, Revisions range,
+                               absl::Time time) {
+  const std::vector<std::string_view>& blocks = records.blocks;
+  for (size_t i = 0; i < blocks.size() && !is_stopped_; ++i)
+    PINTLE_RETURN_IF_ERROR(
+        VisitBlock(file, blocks[is_forward() ? i : blocks.size() - 1 - i], range, time));
+  return absl::OkStatus();
+}
+
+absl::Status SeriesWalk::VisitBlock(const Contents& file, std::string_view block, Revisions range,
+                                    absl::Time time) {
+  const std::vector<StoredRecord> records = RecordsOf(block).value_or(std::vector<StoredRecord>());
   for (size_t i = 0; i < records.size() && !is_stopped_; ++i) {
     const StoredRecord& record = records[is_forward() ? i : records.size() - 1 - i];
     if (!range.Contains(record.id.revision.main)) continue;

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "server/archive/reader/change_source.h"
 #include "server/archive/reader/index_reader.h"
+#include "server/archive/reader/record_blocks.h"
 
 namespace pintle::server::archive {
 
@@ -62,10 +64,12 @@ class SeriesWalk {
                               const std::vector<FileName>& names) const;
   const FileName* NamedSegment(Revisions part, const std::vector<FileName>& names) const;
   absl::StatusOr<bool> ReadSlices(const std::vector<Slice>& slices);
-  absl::StatusOr<std::vector<StoredRecord>> CheckSegment(const FileName& name,
-                                                         const absl::StatusOr<Contents>& contents);
-  absl::Status Visit(const Contents& file, const std::vector<StoredRecord>& records,
-                     Revisions range, absl::Time time);
+  absl::StatusOr<RecordBlocks> CheckSegment(const FileName& name,
+                                            const absl::StatusOr<Contents>& contents);
+  absl::Status Visit(const Contents& file, const RecordBlocks& records, Revisions range,
+                     absl::Time time);
+  absl::Status VisitBlock(const Contents& file, std::string_view block, Revisions range,
+                          absl::Time time);
   absl::Status NoteDamage(const absl::Status& status);
 
   const Dependencies deps_;
