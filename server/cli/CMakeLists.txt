@@ -120,6 +120,7 @@ pintle_sources(pintle_server
     status/upgrade_state.cc
     top/top_command.cc
     top/top_screen.cc
+    undo/grpc_store.cc
     undo/http_api.cc
     undo/member_api.cc
     undo/undo_command.cc

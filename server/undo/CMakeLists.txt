@@ -1,8 +1,17 @@
 pintle_sources(pintle_undo
+  # These parse, copy and pack every object of an undo.
+  SOURCES
+    history/object_decoder.cc
+    plan/packed_object.cc
   COLD
     apply/backends.cc
     apply/blockers.cc
+    apply/clock.cc
+    apply/edit_reversal.cc
+    apply/failure_report.cc
     apply/guards.cc
+    apply/key_plan.cc
+    apply/key_undo.cc
     apply/kubectl_advice.cc
     apply/live_api.cc
     apply/object_check.cc
@@ -11,29 +20,37 @@ pintle_sources(pintle_undo
     apply/object_planner.cc
     apply/object_schedule.cc
     apply/object_writer.cc
+    apply/owner_references.cc
     apply/partitioned_set.cc
     apply/past_objects.cc
+    apply/schedule_pass.cc
     apply/undo_row.cc
     apply/volume_plan.cc
     apply/workload_plan.cc
     history/cause_finder.cc
     history/change_author.cc
+    history/command_groups.cc
+    history/dependency_graph.cc
     history/differences.cc
+    history/helm_record.cc
     history/history.cc
     history/history_rows.cc
     history/object_changes.cc
-    history/object_decoder.cc
     history/object_facts.cc
     history/object_keys.cc
     history/past.cc
     history/target.cc
     plan/cascade.cc
+    plan/earlier_deletions.cc
     plan/field_reversal.cc
+    plan/key_parts.cc
+    plan/last_deletion.cc
     plan/lives.cc
     plan/narrowing.cc
     plan/object_rules.cc
-    plan/packed_object.cc
     plan/planner.cc
     plan/selector.cc
     plan/undo_request.cc
-    plan/undo_scope.cc)
+    plan/undo_scope.cc
+    plan/unknown_authors.cc
+    plan/volume_storage.cc)

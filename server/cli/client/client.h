@@ -1,5 +1,5 @@
 // Client: blocking gRPC and HTTP requests to one address, where Pintle, etcd or kube-apiserver
-// listens. Connector makes them. One thread at a time.
+// listens. Connector makes them. One thread at a time, but several may call Send at once.
 #pragma once
 
 #include <memory>

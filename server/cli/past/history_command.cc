@@ -32,19 +32,21 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(const undo::Selection selection, SelectionOf(past, absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(const undo::ChangeSelection selection, SelectionOf(past, absl::Now()));
   if (selection.targets.empty() && !selection.has_window())
     return absl::InvalidArgumentError(
         "add --since, as in --since 1h, or name an object, --etcd-key or --prefix");
   const auto flag = [](const std::string& name, const std::string& value) {
     return value.empty() ? "" : " " + name + " " + base::ShellWord(value);
   };
-  options.source_flags = flag("--from", past.source.from) + flag("--series", past.source.series) +
-                         flag("--etcd-prefix", selection.keys.is_default() ? "" : past.etcd_prefix);
-  options.filter_flags = flag("-n", past.name_space) + flag("--prefix", past.prefix.value_or("")) +
-                         flag("--kind", past.kinds.empty() && selection.command.empty()
-                                            ? past.object
-                                            : object::Join(past.kinds, ","));
+  undo::AdvisedFlags& advised = options.advised_flags;
+  advised.source = flag("--from", past.source.from) + flag("--series", past.source.series) +
+                   flag("--etcd-prefix", selection.keys.is_default() ? "" : past.etcd_prefix);
+  advised.name_space = flag("-n", past.name_space);
+  advised.targets = flag("--prefix", past.prefix.value_or("")) +
+                    flag("--kind", past.kinds.empty() && selection.command.empty()
+                                       ? past.object
+                                       : object::Join(past.kinds, ","));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
   PINTLE_ASSIGN_OR_RETURN(const undo::ObjectDecoder decoder,
                           OpenDecoder(past.encryption_file, selection.keys));
@@ -55,7 +57,7 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
     if (const auto now = live.ok() ? (*live)->MemberStatus() : live.status(); now.ok())
       source->AwaitRevision(now->header().revision()).IgnoreError();
   }
-  PINTLE_ASSIGN_OR_RETURN(const undo::History history,
+  PINTLE_ASSIGN_OR_RETURN(const undo::HistoryListing history,
                           ReadHistory(*source, selection, decoder, options));
   if (context.wants_json) Report().update(HistoryJson(history, selection.keys));
   if (!context.wants_json) std::cout << HistoryText(history, selection.keys, options.shows_values);

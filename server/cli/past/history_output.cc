@@ -12,7 +12,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
-#include "base/shell_word.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
 #include "server/cli/core/terminal.h"
@@ -33,16 +32,6 @@ std::string SubjectOfChange(const undo::ChangeHeader& change, const undo::Object
                 : "key " + activity::Printable(change.key);
 }
 
-std::string UndoCommandOf(const undo::ChangeGroup& group) {
-  const undo::ChangeAuthor& author = group.first.author;
-  if (!author.session.empty())
-    return StrCat("pintle undo ", CommandIdOf(author), group.options.source_flags);
-  return StrCat("pintle undo --since ", group.first.revision, " --until ", group.last_revision,
-                author.name().empty() ? "" : " --by " + base::ShellWord(author.name()),
-                group.options.filter_flags, group.has_edits ? " --overwrite" : "",
-                group.options.source_flags);
-}
-
 // Empty unless a lease has taken the key along.
 std::string_view WordForLeaseEnd(const undo::ChangeAuthor& author) {
   if (author.source == undo::ChangeAuthor::Source::kLeaseExpiry) return "expired";
@@ -51,7 +40,7 @@ std::string_view WordForLeaseEnd(const undo::ChangeAuthor& author) {
 
 class HistoryTable {
  public:
-  HistoryTable(undo::History::Form form, const undo::ObjectKeys& keys, bool shows_values)
+  HistoryTable(undo::HistoryListing::Form form, const undo::ObjectKeys& keys, bool shows_values)
       : form_(form), keys_(keys), shows_values_(shows_values) {}
 
   std::string Text(std::vector<const undo::HistoryRow*> rows) const {
@@ -59,9 +48,9 @@ class HistoryTable {
       return row->group == nullptr ? row->change.id : row->group->first.id;
     });
     TableRows cells = {{"REVISION", "TIME", "CHANGE", "BY"}};
-    if (form_ == undo::History::Form::kLastChanges)
+    if (form_ == undo::HistoryListing::Form::kLastChanges)
       cells[0] = {"REVISION", "TIME", "LAST CHANGE", "BY", "KEY"};
-    if (form_ == undo::History::Form::kChanges)
+    if (form_ == undo::HistoryListing::Form::kChanges)
       cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
     const size_t columns = cells[0].size();
     for (const undo::HistoryRow* const row : rows) {
@@ -81,7 +70,7 @@ class HistoryTable {
       if (group == nullptr || (i + 1 < rows.size() && rows[i + 1]->group.get() == group)) continue;
       const std::string name = activity::Printable(group->first.author.command);
       StrAppend(&text, "    to reverse ", name.empty() ? "that" : "this " + name, ": ",
-                UndoCommandOf(*group), "\n");
+                group->UndoCommand(), "\n");
     }
     return text;
   }
@@ -90,7 +79,7 @@ class HistoryTable {
   std::string AuthorCell(const undo::HistoryRow& row) const {
     if (std::string text = row.change.author.Text(); !text.empty()) return text;
     if (row.change.author.source == undo::ChangeAuthor::Source::kLeaseExpiry) return "-";
-    if (form_ == undo::History::Form::kChanges) return "unknown";
+    if (form_ == undo::HistoryListing::Form::kChanges) return "unknown";
     return row.field_manager.empty() ? "-"
                                      : "field manager " + activity::Printable(row.field_manager);
   }
@@ -98,8 +87,9 @@ class HistoryTable {
   std::string ChangeCell(const undo::HistoryRow& row) const {
     if (const std::string_view end = WordForLeaseEnd(row.change.author); !end.empty())
       return StrCat("lease ", end);
-    if (form_ == undo::History::Form::kVersions && row.is_terminating) return "deleting";
-    if (form_ != undo::History::Form::kChanges && row.change.kind == undo::ChangeKind::kRemoved)
+    if (form_ == undo::HistoryListing::Form::kVersions && row.is_terminating) return "deleting";
+    if (form_ != undo::HistoryListing::Form::kChanges &&
+        row.change.kind == undo::ChangeKind::kRemoved)
       return "deleted";
     return WordForChange(row.change.kind);
   }
@@ -110,9 +100,9 @@ class HistoryTable {
                                       AuthorCell(row)};
     if (change.time != absl::InfiniteFuture())
       cells[1] = (change.is_time_known ? "" : "before ") + archive::TimeText(change.time);
-    if (form_ == undo::History::Form::kLastChanges)
+    if (form_ == undo::HistoryListing::Form::kLastChanges)
       cells.push_back(activity::Printable(change.key));
-    if (form_ != undo::History::Form::kChanges) return cells;
+    if (form_ != undo::HistoryListing::Form::kChanges) return cells;
     const std::string_view name_space =
         keys_.Parse(change.key).value_or(undo::ObjectKey()).name_space;
     cells.push_back(name_space.empty() ? "-" : activity::Printable(name_space));
@@ -122,7 +112,7 @@ class HistoryTable {
 
   std::vector<std::string> FieldLines(const undo::HistoryRow& row) const {
     constexpr size_t kMaxBriefLines = 5;
-    const bool is_brief = form_ == undo::History::Form::kChanges && !shows_values_;
+    const bool is_brief = form_ == undo::HistoryListing::Form::kChanges && !shows_values_;
     std::vector<std::string> lines;
     size_t of_status = 0;
     for (const undo::FieldDifference& field : row.differences) {
@@ -143,13 +133,26 @@ class HistoryTable {
     return lines;
   }
 
+  std::string CompanionsText(const undo::HistoryRow& row) const {
+    constexpr size_t kMaxNamed = 5;
+    std::vector<std::string> parts;
+    if (row.companions.size() <= kMaxNamed) {
+      for (const undo::ChangeHeader& each : row.companions)
+        parts.push_back(SubjectOfChange(each, keys_));
+      return object::Join(parts, ", ");
+    }
+    for (const auto& [type, count] : row.companion_counts)
+      parts.push_back(StrCat(type.empty() ? "keys" : activity::Printable(type), " (", count, ")"));
+    return object::Join(parts, ", ");
+  }
+
   std::vector<std::string> Details(const undo::HistoryRow& row) const {
     std::vector<std::string> lines = FieldLines(row);
     if (row.value)
       lines.push_back(shows_values_ ? activity::PrintableWhole(*row.value)
                                     : activity::Printable(*row.value));
     if (!row.problem.empty()) lines.push_back(activity::PrintableWhole(row.problem));
-    if (form_ == undo::History::Form::kChanges && !row.field_manager.empty() &&
+    if (form_ == undo::HistoryListing::Form::kChanges && !row.field_manager.empty() &&
         row.change.kind == undo::ChangeKind::kEdited)
       lines.push_back("field manager: " + activity::Printable(row.field_manager));
     if (const auto& cause = row.cause) {
@@ -158,6 +161,7 @@ class HistoryTable {
                              cause->author.name().empty() ? "" : " by " + cause->author.Text(),
                              " in revision ", cause->revision));
     }
+    if (!row.companions.empty()) lines.push_back("also deleted: " + CompanionsText(row));
     std::map<undo::ChangeKind, std::vector<std::string>> counts;
     for (const auto& [what, count] : row.consequence_counts)
       counts[what.first].push_back(StrCat(activity::Printable(what.second), " (", count, ")"));
@@ -166,7 +170,7 @@ class HistoryTable {
     return lines;
   }
 
-  const undo::History::Form form_;
+  const undo::HistoryListing::Form form_;
   const undo::ObjectKeys& keys_;
   const bool shows_values_;
 };
@@ -205,11 +209,16 @@ nlohmann::json JsonOfHistoryRow(const undo::HistoryRow& row, const undo::ObjectK
   if (!row.field_manager.empty()) json["fieldManager"] = row.field_manager;
   if (!row.problem.empty()) json["error"] = row.problem;
   if (row.cause != nullptr) json["cause"] = JsonOfChange(*row.cause, keys);
-  if (row.group != nullptr) json["undo"] = UndoCommandOf(*row.group);
+  if (row.group != nullptr) json["undo"] = row.group->UndoCommand();
   for (const undo::FieldDifference& each : row.differences) json["fields"].push_back(each.ToJson());
-  for (const undo::ChangeHeader& each : row.consequences)
-    json["consequences"].push_back(JsonOfChange(each, keys));
+  for (const auto* const folded : {&row.companions, &row.consequences}) {
+    for (const undo::ChangeHeader& each : *folded) {
+      if (json["consequences"].size() < undo::kMaxListedInRow)
+        json["consequences"].push_back(JsonOfChange(each, keys));
+    }
+  }
   int64_t total = 0;
+  for (const auto& [type, count] : row.companion_counts) total += count;
   for (const auto& [what, count] : row.consequence_counts) total += count;
   if (total > 0) json["consequenceCount"] = total;
   return json;
@@ -228,12 +237,12 @@ nlohmann::json JsonOfKey(const std::string& key, const undo::ObjectKeys& keys) {
   return json;
 }
 
-std::string HistoryText(const undo::History& history, const undo::ObjectKeys& keys,
+std::string HistoryText(const undo::HistoryListing& history, const undo::ObjectKeys& keys,
                         bool shows_values) {
   // Custom resources of several groups may match one name.
   std::map<std::string, std::vector<const undo::HistoryRow*>> by_heading;
   for (const undo::HistoryRow& row : history.rows)
-    by_heading[history.form == undo::History::Form::kVersions
+    by_heading[history.form == undo::HistoryListing::Form::kVersions
                    ? activity::Printable(row.change.key) + "\n"
                    : ""]
         .push_back(&row);
@@ -244,7 +253,7 @@ std::string HistoryText(const undo::History& history, const undo::ObjectKeys& ke
   return text;
 }
 
-nlohmann::json HistoryJson(const undo::History& history, const undo::ObjectKeys& keys) {
+nlohmann::json HistoryJson(const undo::HistoryListing& history, const undo::ObjectKeys& keys) {
   nlohmann::json json = {{"changes", nlohmann::json::array()},
                          {"truncated", history.is_cut},
                          {"gap", history.has_gap},

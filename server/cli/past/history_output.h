@@ -8,10 +8,10 @@
 
 namespace pintle::server::cli {
 
-std::string HistoryText(const undo::History& history, const undo::ObjectKeys& keys,
+std::string HistoryText(const undo::HistoryListing& history, const undo::ObjectKeys& keys,
                         bool shows_values);
 // docs/formats/json-output.md describes its fields.
-nlohmann::json HistoryJson(const undo::History& history, const undo::ObjectKeys& keys);
+nlohmann::json HistoryJson(const undo::HistoryListing& history, const undo::ObjectKeys& keys);
 nlohmann::json JsonOfKey(const std::string& key, const undo::ObjectKeys& keys);
 
 }  // namespace pintle::server::cli

@@ -144,10 +144,10 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past, bo
   return *std::move(member);
 }
 
-absl::StatusOr<undo::Selection> SelectionOf(const PastOptions& past, absl::Time now) {
-  undo::Selection selection{.keys = undo::ObjectKeys(past.etcd_prefix),
-                            .name_space = past.name_space,
-                            .authors = past.authors};
+absl::StatusOr<undo::ChangeSelection> SelectionOf(const PastOptions& past, absl::Time now) {
+  undo::ChangeSelection selection{.keys = undo::ObjectKeys(past.etcd_prefix),
+                                  .name_space = past.name_space,
+                                  .authors = past.authors};
   PINTLE_ASSIGN_OR_RETURN(selection.until, ParseWhen(past.until, now));
   if (!past.since.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const archive::When since, ParseWhen(past.since, now));

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/command/context.h"
 #include "server/cli/past/past_source.h"
-#include "server/undo/history/selection.h"
+#include "server/undo/history/change_selection.h"
 #include "server/undo/history/target.h"
 
 namespace pintle::server::cli {
@@ -51,7 +51,7 @@ void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& ab
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past,
                                                            bool may_be_store = false);
 // It may be empty, and then selects everything.
-absl::StatusOr<undo::Selection> SelectionOf(const PastOptions& past, absl::Time now);
+absl::StatusOr<undo::ChangeSelection> SelectionOf(const PastOptions& past, absl::Time now);
 // Null: neither a flag nor a member says where it is.
 absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
     const PastOptions& past, const std::optional<Installation>& member);

@@ -14,9 +14,10 @@
 #include "client/exec_plugin.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/core/plan.h"
+#include "server/cli/undo/terminal_console.h"
 #include "server/undo/history/change_author.h"
 #include "server/undo/plan/object_rules.h"
+#include "server/undo/plan/packed_object.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -38,11 +39,16 @@ void PrintServerWarnings(const nlohmann::json& object, const net::Headers& heade
     if (name != "warning") continue;
     const std::string text =
         absl::StrReplaceAll(value.substr(value.find('"') + 1), {{"\\\"", ""}, {"\"", ""}});
-    PrintWarning(absl::StrCat(undo::LabelOf(object), ": ", text));
+    TerminalConsole::OfProcess().Warn(absl::StrCat(undo::LabelOf(object), ": ", text));
   }
 }
 
 }  // namespace
+
+HttpApi::HttpApi(std::shared_ptr<Client> client, std::string token) {
+  const base::MutexLock lock(shared_->mutex);
+  shared_->session = std::make_shared<const Session>(Session{std::move(client), std::move(token)});
+}
 
 absl::StatusOr<HttpApi> HttpApi::OfKubeconfig(const std::string& file) {
   PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, file.empty()
@@ -57,35 +63,49 @@ absl::StatusOr<HttpApi> HttpApi::OfKubeconfig(const std::string& file) {
                                             connection.inline_pems, connection.tls_server_name),
                    connection.token, current.expiry};
   };
-  PINTLE_ASSIGN_OR_RETURN(api.session_, api.log_in_());
+  PINTLE_ASSIGN_OR_RETURN(Session session, api.log_in_());
+  {
+    const base::MutexLock lock(api.shared_->mutex);
+    api.shared_->session = std::make_shared<const Session>(std::move(session));
+  }
   return api;
 }
 
+absl::StatusOr<std::shared_ptr<const HttpApi::Session>> HttpApi::SessionAfter(
+    const Session* outdated) {
+  const base::MutexLock lock(shared_->mutex);
+  PINTLE_RETURN_IF_ERROR(shared_->login_failure);
+  if (shared_->session.get() != outdated) return shared_->session;
+  absl::StatusOr<Session> renewed = log_in_();
+  if (!renewed.ok())
+    return shared_->login_failure = absl::UnauthenticatedError(renewed.status().message());
+  shared_->session = std::make_shared<const Session>(*std::move(renewed));
+  return shared_->session;
+}
+
 absl::StatusOr<net::HttpClientResponse> HttpApi::SendAsUser(const net::HttpClientRequest& request) {
-  PINTLE_RETURN_IF_ERROR(login_failure_);
-  for (bool renews = absl::Now() > session_.expiry;; renews = true) {
+  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<const Session> session, SessionAfter(nullptr));
+  for (bool renews = absl::Now() > session->expiry;; renews = true) {
     if (renews) {
-      absl::StatusOr<Session> renewed = log_in_();
-      if (!renewed.ok())
-        return login_failure_ = absl::UnauthenticatedError(renewed.status().message());
-      session_ = *std::move(renewed);
+      PINTLE_ASSIGN_OR_RETURN(session, SessionAfter(session.get()));
     }
     net::HttpClientRequest attempt = request;
-    if (!session_.token.empty() && session_.client->endpoint().tls != nullptr)
-      attempt.headers.Add("authorization", "Bearer " + session_.token);
+    if (!session->token.empty() && session->client->endpoint().tls != nullptr)
+      attempt.headers.Add("authorization", "Bearer " + session->token);
     // Longer than a webhook may take.
-    auto response = session_.client->Send(std::move(attempt), absl::Seconds(40));
+    auto response = session->client->Send(std::move(attempt), absl::Seconds(40));
     if (!response.ok()) return absl::UnavailableError(response.status().message());
     // A webhook may deny an object with this status too.
     if (response->status != 401 || Contains(response->body, "denied")) return response;
-    if (renews || !log_in_)
-      return login_failure_ =
-                 absl::UnauthenticatedError("Unauthorized: the cluster rejects the credentials");
+    if (renews || !log_in_) break;
   }
+  const base::MutexLock lock(shared_->mutex);
+  return shared_->login_failure =
+             absl::UnauthenticatedError("Unauthorized: the cluster rejects the credentials");
 }
 
 absl::StatusOr<nlohmann::json> HttpApi::Send(const char* method, const std::string& target,
-                                             const nlohmann::json& body) {
+                                             const nlohmann::json& body, Wanted wanted) {
   net::HttpClientRequest request{.method = method, .target = target};
   request.headers = headers_;
   request.headers.Add("accept", "application/json");
@@ -98,13 +118,25 @@ absl::StatusOr<nlohmann::json> HttpApi::Send(const char* method, const std::stri
   }
   const auto response = SendAsUser(request);
   PINTLE_RETURN_IF_ERROR(response.status());
-  nlohmann::json document = base::ParseJson(response->body);
-  if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
+  if (response->status / 100 != 2)
+    return ErrorOfResponse(response->status, base::ParseJson(response->body));
+  nlohmann::json document = wanted == Wanted::kOutline ? undo::OutlineOfText(response->body)
+                                                       : base::ParseJson(response->body);
   if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
   if (body.is_null() || target.ends_with("?dryRun=All")) return document;
-  has_written_ = true;
+  shared_->has_written = true;
   if (body.contains("kind")) PrintServerWarnings(body, response->headers);
   return document;
+}
+
+absl::StatusOr<nlohmann::json> HttpApi::Read(const std::string& path) {
+  return Send("GET", path, nullptr, Wanted::kDocument);
+}
+
+std::optional<HttpApi::ServedKind> HttpApi::FindKind(const std::string& id) const {
+  const base::MutexLock lock(shared_->mutex);
+  const auto kind = shared_->kinds.find(id);
+  return kind == shared_->kinds.end() ? std::nullopt : std::optional(kind->second);
 }
 
 absl::StatusOr<std::string> HttpApi::CollectionPath(const ObjectReference& reference) {
@@ -112,29 +144,40 @@ absl::StatusOr<std::string> HttpApi::CollectionPath(const ObjectReference& refer
   const std::string root =
       (version == "v1" ? "/api/" : "/apis/") + base::PercentEncode(version, "/");
   const std::string id = absl::StrCat(version, " ", reference.kind);
-  if (!kinds_.contains(id)) {
-    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json discovery, Send("GET", root, nullptr));
+  if (!FindKind(id)) {
+    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json discovery, Read(root));
+    const base::MutexLock lock(shared_->mutex);
     for (const nlohmann::json& resource : Array(discovery, "resources")) {
       const std::string plural(Str(resource, "name"));
       if (plural.find('/') == std::string::npos)
-        kinds_[version + " " + std::string(Str(resource, "kind"))] = {plural,
-                                                                      Bool(resource, "namespaced")};
+        shared_->kinds[StrCat(version, " ", Str(resource, "kind"))] = {
+            plural, Bool(resource, "namespaced")};
     }
   }
-  const auto kind = kinds_.find(id);
-  if (kind == kinds_.end()) return absl::NotFoundError("the cluster does not serve " + id);
-  if (!kind->second.is_namespaced) return absl::StrCat(root, "/", kind->second.plural);
+  const std::optional<ServedKind> kind = FindKind(id);
+  if (!kind) return absl::NotFoundError("the cluster does not serve " + id);
+  if (!kind->is_namespaced) return absl::StrCat(root, "/", kind->plural);
   return absl::StrCat(root, "/namespaces/", base::PercentEncode(reference.name_space), "/",
-                      kind->second.plural);
+                      kind->plural);
+}
+
+absl::StatusOr<nlohmann::json> HttpApi::ReadObject(const ObjectReference& reference,
+                                                   Wanted wanted) {
+  const absl::StatusOr<std::string> path = CollectionPath(reference);
+  absl::StatusOr<nlohmann::json> object =
+      path.ok() ? Send("GET", absl::StrCat(*path, "/", base::PercentEncode(reference.name)),
+                       nullptr, wanted)
+                : path.status();
+  if (absl::IsNotFound(object.status())) return nlohmann::json();
+  return object;
 }
 
 absl::StatusOr<nlohmann::json> HttpApi::Get(const ObjectReference& reference) {
-  const absl::StatusOr<std::string> path = CollectionPath(reference);
-  absl::StatusOr<nlohmann::json> object =
-      path.status().ok()
-          ? Send("GET", absl::StrCat(*path, "/", base::PercentEncode(reference.name)), nullptr)
-          : path.status();
-  return absl::IsNotFound(object.status()) ? nlohmann::json() : object;
+  return ReadObject(reference, Wanted::kDocument);
+}
+
+absl::StatusOr<nlohmann::json> HttpApi::GetOutline(const ObjectReference& reference) {
+  return ReadObject(reference, Wanted::kOutline);
 }
 
 absl::StatusOr<std::vector<nlohmann::json>> HttpApi::ListByLabels(const ObjectReference& collection,
@@ -161,30 +204,33 @@ absl::StatusOr<std::vector<nlohmann::json>> HttpApi::ListByLabels(const ObjectRe
 absl::Status HttpApi::PatchStatus(const ObjectReference& reference, const nlohmann::json& status) {
   PINTLE_ASSIGN_OR_RETURN(const std::string path, CollectionPath(reference));
   return Send("PATCH", absl::StrCat(path, "/", base::PercentEncode(reference.name), "/status"),
-              {{"status", status}})
+              {{"status", status}}, Wanted::kOutline)
       .status();
 }
 
 absl::StatusOr<nlohmann::json> HttpApi::Write(const char* method, const ObjectReference& reference,
-                                              const nlohmann::json& body, const char* query) {
+                                              const nlohmann::json& body,
+                                              const std::string& query) {
   absl::StatusOr<std::string> path = CollectionPath(reference);
   if (path.ok() && std::string_view(method) != "POST")
     absl::StrAppend(&*path, "/", base::PercentEncode(reference.name));
   absl::StatusOr<nlohmann::json> written =
-      path.ok() ? Send(method, *path + query, body) : path.status();
+      path.ok() ? Send(method, *path + query, body, Wanted::kOutline) : path.status();
   // A CRD or a namespace that was just created takes a moment to be known.
   return absl::IsNotFound(written.status()) ? absl::UnavailableError(written.status().message())
                                             : written;
 }
 
-absl::StatusOr<nlohmann::json> HttpApi::Create(const nlohmann::json& object) {
-  return Write("POST", undo::ReferenceTo(object), object);
+absl::StatusOr<nlohmann::json> HttpApi::Create(const nlohmann::json& object,
+                                               std::string_view field_manager) {
+  return Write("POST", undo::ReferenceTo(object), object,
+               field_manager.empty() ? "" : "?fieldManager=" + base::PercentEncode(field_manager));
 }
 
 // A new field manager conflicts with whoever has set one of the fields.
 absl::StatusOr<nlohmann::json> HttpApi::CreateByName(const nlohmann::json& object) {
   const std::string query = absl::StrCat("?fieldManager=pintle-", absl::ToUnixNanos(absl::Now()));
-  return Write("PATCH", undo::ReferenceTo(object), object, query.c_str());
+  return Write("PATCH", undo::ReferenceTo(object), object, query);
 }
 
 absl::StatusOr<nlohmann::json> HttpApi::Replace(const nlohmann::json& object) {
@@ -210,7 +256,7 @@ absl::StatusOr<nlohmann::json> HttpApi::MergePatch(const ObjectReference& refere
 absl::StatusOr<int64_t> HttpApi::Revision(const std::string& name_space) {
   PINTLE_ASSIGN_OR_RETURN(const std::string path,
                           CollectionPath({"v1", "ConfigMap", name_space, ""}));
-  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json list, Send("GET", path + "?limit=1", nullptr));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json list, Read(path + "?limit=1"));
   int64_t revision = 0;
   if (absl::SimpleAtoi(std::string(Str(list, "metadata.resourceVersion")), &revision))
     return revision;

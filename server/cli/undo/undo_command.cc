@@ -20,6 +20,7 @@
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/past_options.h"
+#include "server/cli/undo/grpc_store.h"
 #include "server/cli/undo/member_api.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
@@ -95,7 +96,7 @@ absl::StatusOr<undo::UndoRequest> UndoRequestOf(const UndoArguments& arguments,
                             .arguments = ArgumentsToRepeat(app, now),
                             .member_flags = arguments.past.context.member.member_flags};
   PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, now));
-  const undo::Selection& selection = request.selection;
+  const undo::ChangeSelection& selection = request.selection;
   request.overwrites = arguments.overwrites || !selection.command.empty();
   if (!selection.command.empty() && !arguments.past.at.empty())
     return absl::InvalidArgumentError("a command's ID takes no --at");
@@ -147,8 +148,8 @@ class UndoRun {
         past_(past),
         report_(report) {}
 
-  absl::Status Run(absl::Duration patience) {
-    const undo::Selection& selection = request_.selection;
+  absl::Status Run(absl::Duration timeout) {
+    const undo::ChangeSelection& selection = request_.selection;
     // Then the cluster and the selected changes tell whether objects or plain keys are meant.
     const bool may_be_keys = selection.targets.empty() && selection.name_space.empty() &&
                              selection.keys.is_default() && arguments_.kubeconfig.empty() &&
@@ -173,21 +174,25 @@ class UndoRun {
     const auto objects = std::make_shared<undo::ObjectPlan>(request_);
     PINTLE_ASSIGN_OR_RETURN(const bool has_objects, AddPastObjects(past_, decoder, *api, *objects));
     if (!has_objects && may_be_keys) return OfKeys();
-    PINTLE_RETURN_IF_ERROR(PlanObjectUndo(objects, patience, *api, report_));
-    absl::Status done =
-        CarryOut("The controllers now start what these objects describe.", objects->unreadable);
+    PINTLE_RETURN_IF_ERROR(PlanObjectUndo(objects, timeout, *api, report_));
+    const absl::Status executed = ExecutePlan();
     report_.has_written = api->has_written();
-    return done;
+    PINTLE_RETURN_IF_ERROR(executed);
+    PINTLE_RETURN_IF_ERROR(objects->unreadable);
+    return Conclude("The controllers now start what these objects describe.");
   }
 
  private:
-  absl::Status CarryOut(const std::string& after_writes, const absl::Status& unreadable) {
+  absl::Status ExecutePlan() {
     report_.plan.is_dangerous = !report_.plan.steps.empty();
-    PINTLE_RETURN_IF_ERROR(Execute(report_.plan, options_.context.run));
-    PINTLE_RETURN_IF_ERROR(unreadable);
-    if (!options_.context.run.dry_run || report_.plan.steps.empty())
-      Say(report_.Summary(after_writes));
-    return absl::OkStatus();
+    return Execute(report_.plan, options_.context.run);
+  }
+
+  absl::Status Conclude(const std::string& after_writes) const {
+    if (options_.context.run.dry_run && !report_.plan.steps.empty()) return absl::OkStatus();
+    const undo::UndoOutcome outcome = report_.Outcome();
+    Say(outcome.Summary(report_.has_written, after_writes));
+    return outcome.CheckReversesSomething(report_.has_written);
   }
 
   // True: this machine's member.
@@ -213,8 +218,12 @@ class UndoRun {
     net::Headers metadata = HeadersOfCommand();
     metadata.Add(replica::kOperatorHeader, NameOfOperator());
     live->AddMetadata(metadata);
-    PINTLE_RETURN_IF_ERROR(PlanKeyUndo(past_, request_, *live, report_));
-    return CarryOut("The keys have new revisions.", absl::OkStatus());
+    GrpcStore store(*live);
+    PINTLE_RETURN_IF_ERROR(PlanKeyUndo(past_, request_, store, report_));
+    const absl::Status executed = ExecutePlan();
+    report_.has_written = store.has_written();
+    PINTLE_RETURN_IF_ERROR(executed);
+    return Conclude("The keys have new revisions.");
   }
 
   const UndoArguments& arguments_;
@@ -227,10 +236,10 @@ class UndoRun {
 
 absl::Status RunUndo(UndoArguments& arguments, undo::UndoRequest& request, UndoReport& report) {
   PastOptions& past = arguments.past;
-  PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
+  PINTLE_ASSIGN_OR_RETURN(const absl::Duration timeout, ParseGoDuration(arguments.timeout));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, OpenPast(past.source));
-  absl::Status done = UndoRun(arguments, request, member, *source, report).Run(patience);
+  absl::Status done = UndoRun(arguments, request, member, *source, report).Run(timeout);
   const bool has_age =
       IsAgeArgument(past.since) || IsAgeArgument(past.until) || IsAgeArgument(past.at);
   if (!absl::IsAborted(done) || !has_age) return done;

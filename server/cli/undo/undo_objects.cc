@@ -44,7 +44,7 @@ Step RetainStep(const std::string& name, const std::string& old_policy, undo::Li
 }  // namespace
 
 absl::Status PlanObjectUndo(const std::shared_ptr<undo::ObjectPlan>& objects,
-                            absl::Duration patience, undo::LiveApi& api, UndoReport& report) {
+                            absl::Duration timeout, undo::LiveApi& api, UndoReport& report) {
   PINTLE_RETURN_IF_ERROR(PlanObjects(*objects, api));
   WarnOfEndangeredVolumes(*objects, api);
   std::vector<const undo::UndoRow*> rows;
@@ -54,12 +54,14 @@ absl::Status PlanObjectUndo(const std::shared_ptr<undo::ObjectPlan>& objects,
   }
   report.heading = objects->heading;
   report.misses_changes = objects->misses_changes;
-  report.SetRows(std::move(rows), objects);
+  // The function keeps `objects` alive, which has the rows.
+  report.SetRows(rows.size(), [objects, rows](size_t i) { return *rows[i]; });
   report.PrintPlan();
   Plan& plan = report.plan;
   plan.warnings = objects->warnings;
-  const auto write = [objects, &api, patience] {
-    return WriteObjects(*objects, api, TerminalConsole::OfProcess(), patience);
+  const auto write = [objects, &api, timeout] {
+    return WriteObjects(*objects, {api, TerminalConsole::OfProcess(), undo::SystemClock()},
+                        timeout);
   };
 
   const auto count = std::ranges::count_if(objects->objects, &undo::PlannedObject::needs_write);

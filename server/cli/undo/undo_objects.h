@@ -12,9 +12,9 @@
 
 namespace pintle::server::cli {
 
-// Prints the plan, and waits for nothing. Its steps refer to `api`. `patience`: for webhooks, and
+// Prints the plan, and waits for nothing. Its steps refer to `api`. `timeout`: for webhooks, and
 // for a deletion to end.
 absl::Status PlanObjectUndo(const std::shared_ptr<undo::ObjectPlan>& objects,
-                            absl::Duration patience, undo::LiveApi& api, UndoReport& report);
+                            absl::Duration timeout, undo::LiveApi& api, UndoReport& report);
 
 }  // namespace pintle::server::cli

@@ -1,6 +1,5 @@
 #include "server/cli/undo/undo_report.h"
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <tuple>
@@ -22,18 +21,11 @@ std::string WordForAction(undo::UndoAction action) {
   return kWords[static_cast<size_t>(action)];
 }
 
-bool IsReversed(const undo::UndoRow& row) {
-  return !row.is_partial && row.result.ok() &&
-         (row.action == undo::UndoAction::kKeep || row.action == undo::UndoAction::kSkip);
-}
-
 }  // namespace
 
-void UndoReport::SetRows(std::vector<const undo::UndoRow*> rows,
-                         std::shared_ptr<const void> storage) {
-  rows_ = std::move(rows);
-  storage_ = std::move(storage);
-  for (const undo::UndoRow* row : rows_) planned_.push_back(row->action);
+void UndoReport::SetRows(size_t size, std::function<undo::UndoRow(size_t)> row_at) {
+  row_at_ = std::move(row_at);
+  for (size_t i = 0; i < size; ++i) planned_.push_back(row_at_(i).action);
 }
 
 std::string UndoReport::Advice(const undo::UndoRow& row, undo::UndoAction action) const {
@@ -44,16 +36,17 @@ std::string UndoReport::Advice(const undo::UndoRow& row, undo::UndoAction action
 
 void UndoReport::PrintPlan() const {
   TableRows cells = {{"ACTION", request_.selection.names_keys() ? "KEY" : "OBJECT", "NOTE"}};
-  std::vector<const undo::UndoRow*> listed;
+  std::vector<size_t> listed;
   std::map<std::tuple<undo::UndoAction, std::string, std::string>, int64_t> counts;
-  for (const undo::UndoRow* row : rows_) {
-    if (!row->group.empty()) {
-      ++counts[{row->action, row->group, row->note}];
+  for (size_t i = 0; i < planned_.size(); ++i) {
+    const undo::UndoRow row = row_at_(i);
+    if (!row.group.empty()) {
+      ++counts[{row.action, row.group, row.note}];
       continue;
     }
     cells.push_back(
-        {WordForAction(row->action), row->label, absl::StrReplaceAll(row->note, {{"\n", " "}})});
-    listed.push_back(row);
+        {WordForAction(row.action), row.label, absl::StrReplaceAll(row.note, {{"\n", " "}})});
+    listed.push_back(i);
   }
   for (const auto& [what, count] : counts) {
     const auto& [action, group, note] = what;
@@ -63,10 +56,10 @@ void UndoReport::PrintPlan() const {
   std::string text = heading + "\n";
   size_t line = 0;
   for (const std::string_view each :
-       object::Split(rows_.empty() ? std::string_view() : table, '\n')) {
+       object::Split(planned_.empty() ? std::string_view() : table, '\n')) {
     StrAppend(&text, "\n", each);
     if (line++ == 0 || line - 2 >= listed.size()) continue;
-    const undo::UndoRow& row = *listed[line - 2];
+    const undo::UndoRow row = row_at_(listed[line - 2]);
     for (const undo::FieldDifference& field : row.fields) StrAppend(&text, "\n    ", field.Text());
     for (const auto& [path, note] : row.conflicts)
       StrAppend(&text, "\n    ", activity::PrintableWhole(path), ": ", note);
@@ -76,28 +69,20 @@ void UndoReport::PrintPlan() const {
   Say(text);
 }
 
-int64_t UndoReport::CountUnreversed() const {
-  return std::ranges::count_if(rows_, [](const undo::UndoRow* row) { return !IsReversed(*row); });
-}
-
-std::string UndoReport::Summary(const std::string& after_writes) const {
-  const std::string begin =
-      plan.steps.empty() ? "There is nothing to restore." : "The plan is carried out.";
-  if (const int64_t count = CountUnreversed(); count > 0)
-    return StrCat(begin, " Not all is reversed: the plan says what stays of ", count,
-                  count == 1 ? " change." : " changes.");
-  if (misses_changes) return begin + " Not all may be reversed: see the warnings.";
-  return plan.steps.empty() ? begin : "Done. " + after_writes;
+undo::UndoOutcome UndoReport::Outcome() const {
+  undo::UndoOutcome outcome(misses_changes);
+  for (size_t i = 0; i < planned_.size(); ++i) outcome.Add(row_at_(i));
+  return outcome;
 }
 
 // Row by row, because one document of a large plan would take more memory than the plan.
 void UndoReport::AddToReport(const absl::Status& error) const {
-  StreamReportList("objects", rows_.size(), [this](size_t i) {
-    const undo::UndoRow& row = *rows_[i];
+  StreamReportList("objects", planned_.size(), [this](size_t i) {
+    const undo::UndoRow row = row_at_(i);
     nlohmann::json json = JsonOfKey(row.key, request_.selection.keys);
     json.update({{"action", WordForAction(planned_[i])},
                  {"note", row.note},
-                 {"reversed", IsReversed(row)}});
+                 {"reversed", row.is_reversed()}});
     for (const undo::FieldDifference& field : row.fields) json["fields"].push_back(field.ToJson());
     if (!row.conflicts.empty()) json["conflicts"] = row.conflicts;
     if (const std::string command = Advice(row, planned_[i]); !command.empty())
@@ -107,7 +92,7 @@ void UndoReport::AddToReport(const absl::Status& error) const {
   });
   Report().update({{"heading", heading},
                    {"changed", has_written},
-                   {"done", error.ok() && !misses_changes && CountUnreversed() == 0}});
+                   {"done", error.ok() && Outcome().is_complete()}});
 }
 
 }  // namespace pintle::server::cli

@@ -1,8 +1,8 @@
 // UndoReport: the plan of an undo and its result, as a table and as JSON.
 #pragma once
 
-#include <cstdint>
-#include <memory>
+#include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,11 +16,10 @@ class UndoReport {
  public:
   explicit UndoReport(const undo::UndoRequest& request) : request_(request) {}
 
-  // Takes the rows' actions as the plan. They must be in `storage`.
-  void SetRows(std::vector<const undo::UndoRow*> rows, std::shared_ptr<const void> storage);
+  // Takes the rows' present actions as the plan. `row_at` also gives their later states.
+  void SetRows(size_t size, std::function<undo::UndoRow(size_t)> row_at);
   void PrintPlan() const;
-  // The last line, after a run without an error.
-  std::string Summary(const std::string& after_writes) const;
+  undo::UndoOutcome Outcome() const;
   // docs/formats/json-output.md describes the fields. `error`: of the whole command.
   void AddToReport(const absl::Status& error) const;
 
@@ -31,12 +30,10 @@ class UndoReport {
 
  private:
   std::string Advice(const undo::UndoRow& row, undo::UndoAction action) const;
-  int64_t CountUnreversed() const;
 
   const undo::UndoRequest& request_;
-  std::vector<const undo::UndoRow*> rows_;
+  std::function<undo::UndoRow(size_t)> row_at_;
   std::vector<undo::UndoAction> planned_;
-  std::shared_ptr<const void> storage_;
 };
 
 }  // namespace pintle::server::cli

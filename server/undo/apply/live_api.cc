@@ -1,6 +1,9 @@
 #include "server/undo/apply/live_api.h"
 
+#include <algorithm>
+
 #include "object/dotted_path.h"
+#include "server/archive/reader/in_parallel.h"
 
 namespace pintle::server::undo {
 
@@ -15,6 +18,14 @@ ObjectReference ReferenceToOwner(const nlohmann::json& owner_reference,
   return {
       std::string(Str(owner_reference, "apiVersion")), std::string(Str(owner_reference, "kind")),
       std::string(Str(dependent, "metadata.namespace")), std::string(Str(owner_reference, "name"))};
+}
+
+absl::Status ForEachInParallel(const LiveApi& api, size_t count,
+                               absl::FunctionRef<absl::Status(size_t)> work) {
+  // Each thread may open a connection, which takes as long as several requests.
+  constexpr size_t kMinCallsPerThread = 8;
+  return archive::InParallel(
+      count, std::min(api.max_parallel_requests(), count / kMinCallsPerThread), work);
 }
 
 }  // namespace pintle::server::undo

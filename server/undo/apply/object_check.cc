@@ -9,15 +9,29 @@
 #include "server/undo/plan/object_rules.h"
 
 namespace pintle::server::undo {
+namespace {
+
+std::string TextOfReference(const ObjectReference& reference) {
+  return StrCat(reference.api_version, " ", reference.kind, " ", reference.name_space, " ",
+                reference.name);
+}
+
+}  // namespace
+
+void ObjectCheck::ReadAhead(const std::vector<const PlannedObject*>& objects) {
+  std::vector<absl::StatusOr<nlohmann::json>> live(objects.size());
+  ForEachInParallel(api_, objects.size(), [&](size_t i) {
+    live[i] = api_.GetOutline(ReferenceTo(objects[i]->outline()));
+    return absl::OkStatus();
+  }).IgnoreError();
+  for (size_t i = 0; i < objects.size(); ++i)
+    read_.emplace(TextOfReference(ReferenceTo(objects[i]->outline())), std::move(live[i]));
+}
 
 const absl::StatusOr<nlohmann::json>& ObjectCheck::Read(const ObjectReference& reference) {
-  const auto [entry, is_new] = read_.try_emplace(object::Join(
-      {reference.api_version, reference.kind, reference.name_space, reference.name}, " "));
-  absl::StatusOr<nlohmann::json>& object = entry->second;
-  if (!is_new) return object;
-  object = api_.Get(reference);
-  if (object.ok()) *object = OutlineOf(*object);
-  return object;
+  const auto [entry, is_new] = read_.try_emplace(TextOfReference(reference));
+  if (is_new) entry->second = api_.GetOutline(reference);
+  return entry->second;
 }
 
 bool ObjectCheck::IsGoneOrGoing(const ObjectReference& reference) {

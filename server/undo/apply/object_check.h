@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/undo/apply/live_api.h"
@@ -15,6 +16,8 @@ class ObjectCheck {
  public:
   explicit ObjectCheck(LiveApi& api) : api_(api) {}
 
+  // Reads these several at a time, so that Verify need not.
+  void ReadAhead(const std::vector<const PlannedObject*>& objects);
   // NOT_FOUND: it is gone, or about to go. Other errors: it cannot be read.
   absl::Status Verify(const PlannedObject& planned);
 

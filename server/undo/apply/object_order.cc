@@ -24,7 +24,8 @@ UndoStage StageOfCustomKind(const nlohmann::json& object) {
              : UndoStage::kCustom;
 }
 
-UndoStage StageOfKind(const nlohmann::json& object) {
+UndoStage StageOfKind(const PackedObject& packed) {
+  const nlohmann::json& object = packed.outline();
   if (!IsBuiltInObject(object)) return StageOfCustomKind(object);
   const std::string_view kind = Str(object, "kind");
   if (kind == "CustomResourceDefinition" || kind == "APIService") return UndoStage::kDefinition;
@@ -43,7 +44,7 @@ UndoStage StageOfKind(const nlohmann::json& object) {
   if (IsAnyKind(object, {"Secret", "ConfigMap", "PersistentVolumeClaim"})) return UndoStage::kData;
   if (kind == "ReplicaSet") return UndoStage::kReplicaSet;
   const bool runs_pods =
-      kind == "Pod" || kind == "CronJob" || !At(object, "spec.template").is_null();
+      kind == "Pod" || kind == "CronJob" || !At(packed.Unpack(), "spec.template").is_null();
   return runs_pods ? UndoStage::kWorkload : UndoStage::kOther;
 }
 
@@ -108,12 +109,16 @@ int OwnerDepth(const PlannedObject& planned, const ObjectPlan& plan, OwnerDepths
 void OrderObjects(ObjectPlan& plan, LiveApi& api) {
   OwnerDepths depths;
   for (PlannedObject& each : plan.objects) {
-    OwnerDepth(each, plan, depths);
-    const nlohmann::json object = each.past.Unpack();
+    each.depth = OwnerDepth(each, plan, depths);
+    const nlohmann::json& object = each.outline();
     each.stage = each.action == UndoAction::kDelete || each.action == UndoAction::kLeave
                      ? UndoStage::kDeletion
-                     : StageOfKind(object);
-    if (!each.needs_write() || !each.should_exist() || !MayBlockPlan(object, plan, api)) continue;
+                     : StageOfKind(each.past);
+    const bool has_backend = IsAnyKind(
+        object, {"APIService", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"});
+    if (!has_backend || !each.needs_write() || !each.should_exist() ||
+        !MayBlockPlan(each.past.Unpack(), plan, api))
+      continue;
     each.stage =
         IsKind(object, "APIService") ? UndoStage::kLateApiService : UndoStage::kLateWebhook;
     each.AddNote("last, as its backend may not be ready");
@@ -121,8 +126,8 @@ void OrderObjects(ObjectPlan& plan, LiveApi& api) {
   }
   MoveParametersFirst("ValidatingAdmissionPolicy", plan, api);
   MoveParametersFirst("MutatingAdmissionPolicy", plan, api);
-  plan.objects.sort([&](const PlannedObject& a, const PlannedObject& b) {
-    return std::pair(a.stage, depths.at(&a)) < std::pair(b.stage, depths.at(&b));
+  plan.objects.sort([](const PlannedObject& a, const PlannedObject& b) {
+    return std::pair(a.stage, a.depth) < std::pair(b.stage, b.depth);
   });
 }
 

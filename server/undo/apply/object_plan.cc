@@ -9,8 +9,8 @@
 
 namespace pintle::server::undo {
 
-nlohmann::json PlannedObject::Wanted() const {
-  nlohmann::json wanted = ForCreation(past.Unpack());
+nlohmann::json PlannedObject::WantedFrom(nlohmann::json unpacked) const {
+  nlohmann::json wanted = ForCreation(std::move(unpacked));
   if (!adjustments.is_null()) wanted.merge_patch(adjustments);
   return wanted;
 }
@@ -57,6 +57,11 @@ std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const nlohmann::json&
       Lookup(by_defined_kind_, StrCat(ApiGroupOf(object), "/", Str(object, "kind")))};
   std::erase(containers, nullptr);
   return containers;
+}
+
+VolumeStorage ObjectPlan::StorageOf(std::string_view volume) const {
+  const auto found = storage.find(std::string(volume));
+  return found == storage.end() ? VolumeStorage::kUnknown : found->second;
 }
 
 std::string ObjectPlan::Label(const nlohmann::json& object) const {

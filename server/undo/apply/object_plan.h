@@ -11,6 +11,7 @@
 
 #include "server/undo/apply/undo_row.h"
 #include "server/undo/plan/packed_object.h"
+#include "server/undo/plan/volume_storage.h"
 
 namespace pintle::server::undo {
 
@@ -50,7 +51,11 @@ struct PlannedObject : UndoRow {
   // outline, except while it is being decided on or written.
   nlohmann::json live{};
   UndoStage stage = UndoStage::kOther;
-  bool is_unread = false;         // `live` is unknown
+  int depth = 0;            // the length of its longest chain of planned owners
+  bool is_unread = false;   // `live` is unknown
+  bool is_skipped = false;  // no undo creates it, as WhySkipped says
+  // The archive will record that undo has created it, so it need not be marked for a later run.
+  bool is_author_recorded = false;
   bool is_unchanged = false;      // it existed as wanted
   bool needs_adoption = false;    // after it is overwritten
   bool has_replica_sets = false;  // a paused Deployment
@@ -61,7 +66,8 @@ struct PlannedObject : UndoRow {
 
   const nlohmann::json& outline() const { return past.outline(); }
   // ForCreation, with the adjustments.
-  nlohmann::json Wanted() const;
+  nlohmann::json Wanted() const { return WantedFrom(past.Unpack()); }
+  nlohmann::json WantedFrom(nlohmann::json unpacked) const;
   bool should_exist() const { return action <= UndoAction::kKeep && action != UndoAction::kDelete; }
   // The object with its old UID is gone, or about to go.
   bool is_replaced() const;
@@ -88,6 +94,8 @@ class ObjectPlan {
   // Its namespace and its CRD.
   std::vector<const PlannedObject*> ContainersOf(const nlohmann::json& object) const;
 
+  VolumeStorage StorageOf(std::string_view volume) const;
+
   // "Secret/db", with " in shop" if the plan spans namespaces.
   std::string Label(const nlohmann::json& object) const;
 
@@ -96,6 +104,7 @@ class ObjectPlan {
   // What they may need, by name: the CRDs of their kinds, and the volumes of their claims.
   std::map<std::string, PackedObject> definitions;
   std::map<std::string, PackedObject> volumes;
+  std::map<std::string, VolumeStorage> storage;  // of the volumes in the past, by name
   // The live namespaces that are concerned, by name. Null: it is gone. Absent: it is unreadable.
   std::map<std::string, nlohmann::json, std::less<>> namespaces;
   bool spans_namespaces = false;

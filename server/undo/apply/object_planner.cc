@@ -7,13 +7,15 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "base/mutex.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
+#include "server/undo/apply/edit_reversal.h"
 #include "server/undo/apply/object_order.h"
-#include "server/undo/apply/object_writer.h"
 #include "server/undo/apply/volume_plan.h"
 #include "server/undo/apply/workload_plan.h"
 #include "server/undo/plan/object_rules.h"
@@ -30,13 +32,15 @@ class ObjectPlanner {
     ReadNamespaces();
     // Namespaces and CRDs come first, because their objects go with them.
     for (const bool are_containers : {true, false}) {
+      std::vector<PlannedObject*> undecided;
       for (PlannedObject& each : plan_.objects) {
-        if (each.needs_write() &&
-            IsAnyKind(each.outline(), {"Namespace", "CustomResourceDefinition"}) ==
-                are_containers &&
-            !Skips(each))
-          PINTLE_RETURN_IF_ERROR(Decide(each));
+        const bool is_container =
+            IsAnyKind(each.outline(), {"Namespace", "CustomResourceDefinition"});
+        if (each.needs_write() && is_container == are_containers && !Skips(each))
+          undecided.push_back(&each);
       }
+      PINTLE_RETURN_IF_ERROR(ForEachInParallel(api_, undecided.size(),
+                                               [&](size_t i) { return Decide(*undecided[i]); }));
     }
     for (PlannedObject& each : plan_.objects) {
       if (each.action != UndoAction::kSkip || !IsNeededByPausedDeployment(each.outline())) continue;
@@ -96,8 +100,9 @@ class ObjectPlanner {
 
   bool Skips(PlannedObject& planned) const {
     const nlohmann::json& object = planned.outline();
-    std::string why =
-        planned.action == UndoAction::kDelete ? "" : WhySkipped(planned.past.Unpack());
+    std::string why = planned.action == UndoAction::kDelete || !planned.is_skipped
+                          ? ""
+                          : WhySkipped(planned.past.Unpack());
     // Older controllers do not label these.
     if (IsKind(object, "Endpoints")) {
       const PlannedObject* service =
@@ -109,13 +114,25 @@ class ObjectPlanner {
     return !why.empty();
   }
 
+  // Each request may wait for a conversion webhook that is gone, so a kind that is unavailable is
+  // not asked for again.
+  absl::StatusOr<nlohmann::json> ReadLive(const ObjectReference& reference) {
+    const std::string kind = StrCat(reference.api_version, " ", reference.kind);
+    {
+      const base::MutexLock lock(mutex_);
+      if (outages_.contains(kind)) return outages_.at(kind);
+    }
+    absl::StatusOr<nlohmann::json> live = api_.Get(reference);
+    const base::MutexLock lock(mutex_);
+    if (absl::IsUnavailable(live.status())) outages_[kind] = live.status();
+    return live;
+  }
+
+  // Several threads run this at once. Of the plan, it changes only `planned`, and reads only the
+  // object's namespace and CRD.
   absl::Status Decide(PlannedObject& planned) {
-    const ObjectReference reference = ReferenceTo(planned.outline());
-    // Each request may wait for a conversion webhook that is gone.
-    absl::Status& outage = outages_[StrCat(reference.api_version, " ", reference.kind)];
-    absl::StatusOr<nlohmann::json> live = outage.ok() ? api_.Get(reference) : outage;
+    absl::StatusOr<nlohmann::json> live = ReadLive(ReferenceTo(planned.outline()));
     if (absl::IsUnauthenticated(live.status())) return live.status();
-    if (absl::IsUnavailable(live.status())) outage = live.status();
     planned.is_unread = !live.ok();
     if (!live.ok())
       planned.AddNote(
@@ -280,7 +297,8 @@ class ObjectPlanner {
   ObjectPlan& plan_;
   LiveApi& api_;
   std::set<std::string> read_namespaces_;
-  std::map<std::string, absl::Status> outages_;  // by apiVersion and kind
+  base::Mutex mutex_;
+  std::map<std::string, absl::Status> outages_ ABSL_GUARDED_BY(mutex_);  // by apiVersion and kind
 };
 
 }  // namespace

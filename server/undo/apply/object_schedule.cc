@@ -1,291 +1,242 @@
 #include "server/undo/apply/object_schedule.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
+#include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/time/clock.h"
-#include "base/advice.h"
-#include "base/monotonic_clock.h"
+#include "base/check.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/undo/apply/backends.h"
-#include "server/undo/apply/blockers.h"
-#include "server/undo/apply/guards.h"
-#include "server/undo/apply/kubectl_advice.h"
+#include "server/undo/apply/failure_report.h"
 #include "server/undo/apply/object_check.h"
-#include "server/undo/apply/object_writer.h"
+#include "server/undo/apply/object_task.h"
+#include "server/undo/apply/schedule_pass.h"
 #include "server/undo/plan/object_rules.h"
 
 namespace pintle::server::undo {
 namespace {
 
 // How long later stages wait for an object that may yet succeed, as after its CRD was created.
-constexpr absl::Duration kOrderPatience = absl::Seconds(10);
-// How long after the last write a denial may still come from an outdated cache.
-constexpr absl::Duration kDenialPatience = absl::Seconds(5);
+constexpr absl::Duration kMaxWaitForEarlierStage = absl::Seconds(10);
+// Admission and authorization read caches. For this long after the last write, a denial may come
+// from one that lacks it.
+constexpr absl::Duration kMaxCacheDelay = absl::Seconds(5);
 // kube-apiserver loads new admission policies once a second.
 constexpr absl::Duration kAdmissionDelay = absl::Milliseconds(1500);
+// Waits are announced after a batch, so a larger one would keep the operator in the dark.
+constexpr size_t kMaxBatchSize = 500;
+
+TaskState StateAfter(const absl::Status& result) {
+  if (result.ok()) return TaskState::kDone;
+  if (absl::IsFailedPrecondition(result)) return TaskState::kBlocked;
+  if (absl::IsUnavailable(result)) return TaskState::kUnavailable;
+  return IsDenial(result) ? TaskState::kDenied : TaskState::kFailed;
+}
+
+// The batch at the front of `tasks`. A late webhook may reject the next one, so each is alone.
+std::span<ObjectTask> FirstBatchOf(std::span<ObjectTask> tasks) {
+  const PlannedObject& first = *tasks.front().planned;
+  const size_t limit = IsLate(first) && first.stage != UndoStage::kDeletion
+                           ? 1
+                           : std::min(tasks.size(), kMaxBatchSize);
+  size_t size = 1;
+  while (size < limit && tasks[size].planned->stage == first.stage &&
+         tasks[size].planned->depth == first.depth)
+    ++size;
+  return tasks.first(size);
+}
 
 class ObjectSchedule {
  public:
-  ObjectSchedule(ObjectPlan& plan, LiveApi& api, Console& console)
-      : plan_(plan), api_(api), console_(console), writer_(plan, api, console) {
+  ObjectSchedule(ObjectPlan& plan, const WriteDependencies& deps)
+      : plan_(plan), deps_(deps), writer_(plan, deps) {
     for (PlannedObject& planned : plan.objects) {
-      if (planned.should_exist() || planned.needs_write()) work_.push_back({&planned});
-      if (planned.action == UndoAction::kFail)
-        work_.push_back({&planned, absl::AbortedError(planned.note)});
+      if (planned.action == UndoAction::kFail) {
+        planned.result = absl::AbortedError(planned.note);
+        tasks_.push_back({&planned, TaskState::kFailed});
+      } else if (planned.needs_write() || planned.should_exist()) {
+        tasks_.push_back({&planned, planned.needs_write() ? TaskState::kReady : TaskState::kDone});
+      }
     }
+    PINTLE_CHECK(std::ranges::is_sorted(tasks_, {},
+                                        [](const ObjectTask& each) { return each.planned->stage; }),
+                 "the plan is in the order of its stages");
   }
 
-  absl::Status Run(absl::Duration patience) {
-    const absl::Time start = base::MonotonicNow();
-    while (!console_.IsInterrupted()) {
-      const absl::Duration idle = base::MonotonicNow() - std::max(start, last_write_);
-      const bool is_last = idle >= patience;
-      if (TryAll(is_last)) continue;
-      if (!is_last &&
-          std::ranges::any_of(work_, [&](const Work& each) { return MaySucceed(each); })) {
-        absl::SleepFor(std::clamp(idle / 2, absl::Milliseconds(100), absl::Seconds(1)));
-      } else if (!console_.IsInterrupted() && VerifyAll()) {
-        return Outcome();
+  absl::Status Run(absl::Duration timeout) {
+    const absl::Time start = deps_.clock.Now();
+    while (!deps_.console.IsInterrupted()) {
+      const absl::Duration idle = deps_.clock.Now() - std::max(start, last_write_);
+      const bool is_last = idle >= timeout;
+      if (RunPass(is_last) || deps_.console.IsInterrupted()) continue;
+      const auto may_succeed = [this](const ObjectTask& each) { return MaySucceed(each); };
+      if (!is_last && std::ranges::any_of(tasks_, may_succeed)) {
+        deps_.clock.Sleep(std::clamp(idle / 2, absl::Milliseconds(100), absl::Seconds(1)));
+      } else if (!VerifyAndRequeue()) {
+        return ReportFailures(Failed(), plan_, deps_.api);
       }
     }
     return absl::AbortedError("interrupted");
   }
 
  private:
-  struct Work {
-    PlannedObject* planned;
-    absl::Status result{};
-    absl::Time tried_at = absl::InfinitePast();
-    absl::Time leads_until = absl::InfinitePast();  // later stages wait for it
-    bool is_deferred = false;                       // for the order's sake
-    bool is_announced = false;
-    bool is_requeued = false;
-  };
-
-  // What the earlier objects of a pass mean for the later ones.
-  struct Pass {
-    bool has_written = false;
-    bool has_open_work = false;
-    bool has_failure = false;
-    std::map<std::string_view, UndoStage> leading{};  // by namespace; "" stands for all
-    std::set<std::string_view> denied_policies{};     // their namespaces, likewise
-    std::map<std::string_view, std::vector<const Work*>> missing_data{};  // by namespace
-    MissingGuards guards{};
-  };
-
-  static bool IsLate(const PlannedObject& planned) {
-    return planned.stage >= UndoStage::kLateApiService;
+  // Waiting may help it. A blocked task is not worth waiting for itself, only what blocks it is.
+  bool MaySucceed(const ObjectTask& task) const {
+    if (task.state == TaskState::kDenied) return task.tried_at < last_write_ + kMaxCacheDelay;
+    return task.state == TaskState::kReady || task.state == TaskState::kDeferred ||
+           task.state == TaskState::kUnavailable;
   }
 
-  static bool IsMissingPolicy(const PlannedObject& planned) {
-    return planned.action == UndoAction::kCreate &&
-           (planned.stage == UndoStage::kPolicy || planned.stage == UndoStage::kAdmission ||
-            planned.stage == UndoStage::kLimit || planned.stage == UndoStage::kCustomPolicy);
+  // True: some object has advanced, so another pass is due at once.
+  bool RunPass(bool is_last) {
+    SchedulePass pass(plan_, is_last);
+    for (std::span<ObjectTask> rest = tasks_; !rest.empty() && !deps_.console.IsInterrupted();) {
+      const std::span<ObjectTask> batch = FirstBatchOf(rest);
+      RunBatch(batch, pass);
+      rest = rest.subspan(batch.size());
+    }
+    return pass.has_advanced();
   }
 
-  static bool IsDenied(const Work& work) {
-    return absl::IsInvalidArgument(work.result) || absl::IsPermissionDenied(work.result);
-  }
-
-  bool MaySucceed(const Work& work) const {
-    return work.planned->needs_write() &&
-           (work.result.ok() || work.is_deferred || absl::IsUnavailable(work.result) ||
-            (IsDenied(work) && work.tried_at < last_write_ + kDenialPatience));
-  }
-
-  // True: something has succeeded. The last pass defers nothing.
-  bool TryAll(bool is_last) {
-    Pass pass;
-    for (Work& work : work_) {
-      if (console_.IsInterrupted()) break;
-      const PlannedObject& planned = *work.planned;
-      if (MaySucceed(work) || absl::IsFailedPrecondition(work.result)) {
-        work.is_deferred =
-            (IsLate(planned) && planned.stage != UndoStage::kDeletion && pass.has_written) ||
-            (!is_last && ShouldDefer(planned, pass));
-        if (!work.is_deferred) Try(work, pass);
+  void RunBatch(std::span<ObjectTask> batch, SchedulePass& pass) {
+    std::vector<UndoAction> actions_before;
+    std::vector<ObjectTask*> due;
+    for (ObjectTask& task : batch) {
+      actions_before.push_back(task.planned->action);
+      if (!MaySucceed(task) && task.state != TaskState::kBlocked) continue;
+      if (pass.ShouldDefer(*task.planned)) {
+        task.state = TaskState::kDeferred;
+      } else if (absl::Status ready = CheckPrerequisites(*task.planned, pass); !ready.ok()) {
+        NoteResult(task, std::move(ready));
+      } else {
+        due.push_back(&task);
       }
-      const bool governs_all = planned.stage == UndoStage::kParameter;
-      if (Leads(work))
-        pass.leading.emplace(governs_all ? "" : Str(planned.outline(), "metadata.namespace"),
-                             planned.stage);
-      if (IsMissingPolicy(planned) && IsDenied(work) && MaySucceed(work))
-        pass.denied_policies.insert(Str(planned.outline(), "metadata.namespace"));
-      if (!IsLate(planned) && MaySucceed(work)) pass.has_open_work = true;
-      if (planned.stage == UndoStage::kData && planned.action == UndoAction::kCreate)
-        pass.missing_data[Str(planned.outline(), "metadata.namespace")].push_back(&work);
-      pass.guards.Add(planned, plan_);
-      pass.has_failure |=
-          planned.stage != UndoStage::kDeletion && planned.action != UndoAction::kKeep;
     }
-    return pass.has_written;
+    ForEachInParallel(deps_.api, due.size(), [&](size_t i) {
+      if (!deps_.console.IsInterrupted()) NoteResult(*due[i], writer_.Advance(*due[i]->planned));
+      return absl::OkStatus();
+    }).IgnoreError();
+    for (size_t i = 0; i < batch.size(); ++i) {
+      if (batch[i].planned->action != actions_before[i]) NoteWrite(batch[i]);
+    }
+    for (size_t i = 0; i < batch.size(); ++i) {
+      ObjectTask& task = batch[i];
+      if (task.state == TaskState::kUnavailable && !task.is_wait_announced) BeginWait(task);
+      pass.Add(*task.planned, {.has_advanced = task.planned->action != actions_before[i],
+                               .may_succeed = MaySucceed(task),
+                               .is_denied = IsDenial(task.planned->result),
+                               .is_awaited = IsAwaited(task)});
+    }
   }
 
-  bool ShouldDefer(const PlannedObject& planned, const Pass& pass) const {
-    if (IsLate(planned)) return pass.has_open_work;
-    if (planned.action != UndoAction::kCreate && planned.action != UndoAction::kOverwrite)
-      return false;
-    for (const std::string_view scope :
-         {std::string_view(), Str(planned.outline(), "metadata.namespace")}) {
-      if (pass.leading.contains(scope) && pass.leading.at(scope) < planned.stage) return true;
-      // Any other object may be what the policy lacks.
-      if (planned.stage > UndoStage::kCustom && pass.denied_policies.contains(scope)) return true;
-    }
-    // An operator would make up a Secret that it does not find.
-    return FindMissingData(planned, pass, [&](const nlohmann::json& object, const Work& data) {
-             return MaySucceed(data) && MayGenerate(object, data.planned->outline());
-           }) != nullptr;
+  absl::Status CheckPrerequisites(const PlannedObject& planned, const SchedulePass& pass) const {
+    absl::Status ready = pass.CheckPrerequisites(planned);
+    if (!ready.ok() || !IsLate(planned) || planned.action != UndoAction::kCreate) return ready;
+    return CheckBackendHasReturned(planned.past.Unpack(), plan_, deps_.api);
   }
 
-  static const PlannedObject* FindMissingData(
-      const PlannedObject& planned, const Pass& pass,
-      absl::FunctionRef<bool(const nlohmann::json& object, const Work& data)> is_needed) {
-    const auto found = pass.missing_data.find(Str(planned.outline(), "metadata.namespace"));
-    if (planned.stage <= UndoStage::kOther || found == pass.missing_data.end() ||
-        (IsBuiltInObject(planned.outline()) && !IsKind(planned.outline(), "StatefulSet")))
-      return nullptr;
-    const nlohmann::json object = planned.past.Unpack();
-    for (const Work* data : found->second) {
-      if (is_needed(object, *data)) return data->planned;
-    }
-    return nullptr;
+  // It runs on the thread that has written the object, and touches only that task.
+  void NoteResult(ObjectTask& task, absl::Status result) const {
+    PlannedObject& planned = *task.planned;
+    task.state = StateAfter(result);
+    task.tried_at = deps_.clock.Now();
+    planned.result = std::move(result);
+    planned.live = OutlineOf(planned.live);  // whole objects would take too much memory
+    PINTLE_CHECK((task.state == TaskState::kDone) != planned.needs_write(),
+                 "a task is done exactly when its object needs no write");
   }
 
-  bool Leads(Work& work) {
-    if (base::MonotonicNow() >= work.leads_until) return false;
-    const PlannedObject& planned = *work.planned;
-    if (planned.action == UndoAction::kCreate) return absl::IsUnavailable(work.result);
-    // kube-apiserver enforces a quota only once it is counted.
-    if (!IsKind(planned.outline(), "ResourceQuota")) return true;
-    const nlohmann::json quota =
-        api_.Get(ReferenceTo(planned.outline())).value_or(nlohmann::json());
-    if (quota.is_null() || At(quota, "status.hard") != At(quota, "spec.hard")) return true;
-    work.leads_until = absl::InfinitePast();
-    return false;
+  void NoteWrite(ObjectTask& task) {
+    last_write_ = task.awaited_until = deps_.clock.Now();
+    if (task.planned->stage == UndoStage::kAdmission) task.awaited_until += kAdmissionDelay;
+    if (IsKind(task.planned->outline(), "ResourceQuota"))
+      task.awaited_until += kMaxWaitForEarlierStage;
   }
 
-  void Try(Work& work, Pass& pass) {
-    PlannedObject& planned = *work.planned;
-    const UndoAction before = planned.action;
-    work.tried_at = base::MonotonicNow();
-    work.result = CheckPrerequisites(planned, pass);
-    if (work.result.ok()) work.result = writer_.Advance(planned);
-    if (planned.action != UndoAction::kFinish) planned.live = OutlineOf(planned.live);
-    planned.result = work.result;
-    const absl::Time now = base::MonotonicNow();
-    if (planned.action != before) {
-      pass.has_written = true;
-      work.leads_until = last_write_ = now;
-      if (planned.stage == UndoStage::kAdmission) work.leads_until += kAdmissionDelay;
-      if (IsKind(planned.outline(), "ResourceQuota")) work.leads_until += kOrderPatience;
-    }
-    if (!absl::IsUnavailable(work.result) || std::exchange(work.is_announced, true)) return;
-    console_.ShowProgress(StrCat("Waiting for ", plan_.Label(planned.outline()), ": ",
-                                 std::string(work.result.message())));
-    // These matter only to their own objects.
+  void BeginWait(ObjectTask& task) const {
+    const PlannedObject& planned = *task.planned;
+    task.is_wait_announced = true;
+    deps_.console.ShowProgress(StrCat("Waiting for ", plan_.Label(planned.outline()), ": ",
+                                      std::string(planned.result.message())));
+    // A namespace, a CRD or a volume matters only to its own objects, which check for it.
     if (planned.action == UndoAction::kCreate &&
         !IsAnyKind(planned.outline(),
                    {"Namespace", "CustomResourceDefinition", "PersistentVolume"}))
-      work.leads_until = now + kOrderPatience;
+      task.awaited_until = deps_.clock.Now() + kMaxWaitForEarlierStage;
   }
 
-  // Without these, it cannot return, or would do harm.
-  absl::Status CheckPrerequisites(const PlannedObject& planned, const Pass& pass) {
-    if (planned.action == UndoAction::kDelete && pass.has_failure)
-      return absl::FailedPreconditionError("it is deleted only once the others have returned");
-    if (planned.action != UndoAction::kCreate && planned.action != UndoAction::kOverwrite)
-      return absl::OkStatus();
-    if (const PlannedObject* guard = pass.guards.Of(planned))
-      return absl::FailedPreconditionError(
-          StrCat("it waits for ", guard->label, ", which guards it"));
-    if (planned.action != UndoAction::kCreate) return absl::OkStatus();
-    for (const PlannedObject* container : plan_.ContainersOf(planned.outline())) {
-      if (container->action == UndoAction::kCreate && !container->is_unread)
-        return absl::FailedPreconditionError("it waits for " + LabelOf(container->outline()));
+  bool IsAwaited(ObjectTask& task) const {
+    if (deps_.clock.Now() >= task.awaited_until) return false;
+    const PlannedObject& planned = *task.planned;
+    if (planned.action == UndoAction::kCreate) return absl::IsUnavailable(planned.result);
+    if (!IsKind(planned.outline(), "ResourceQuota")) return true;
+    // kube-apiserver enforces a quota only once its controller has counted it.
+    const nlohmann::json quota =
+        deps_.api.Get(ReferenceTo(planned.outline())).value_or(nlohmann::json());
+    if (quota.is_null() || At(quota, "status.hard") != At(quota, "spec.hard")) return true;
+    task.awaited_until = absl::InfinitePast();
+    return false;
+  }
+
+  // Checks that the objects that need no write exist, and will stay. The garbage collector may have
+  // deleted a dependent after the plan found it, and before its owner was back. True: it has found
+  // such a one, which is new work.
+  bool VerifyAndRequeue() {
+    std::vector<const PlannedObject*> kept;
+    for (const ObjectTask& task : tasks_) {
+      if (task.planned->action == UndoAction::kKeep) kept.push_back(task.planned);
     }
-    const auto is_its_claim = [](const nlohmann::json& object, const Work& data) {
-      return data.planned->expects_volume && IsClaimOf(object, data.planned->outline());
-    };
-    if (const PlannedObject* claim = FindMissingData(planned, pass, is_its_claim))
-      return absl::FailedPreconditionError(
-          StrCat("it waits for ", claim->label, ", which it would replace with an empty one"));
-    return IsLate(planned) ? CheckBackendHasReturned(planned.past.Unpack(), plan_, api_)
-                           : absl::OkStatus();
+    ObjectCheck check(deps_.api);
+    check.ReadAhead(kept);
+    bool has_requeued = false;
+    for (ObjectTask& task : tasks_) {
+      PlannedObject& planned = *task.planned;
+      if (planned.action != UndoAction::kKeep) continue;
+      planned.result = check.Verify(planned);
+      if (!absl::IsNotFound(planned.result) || task.is_requeued || !HasRestoredOwner(planned))
+        continue;
+      planned.action = UndoAction::kAdopt;
+      planned.result = absl::OkStatus();
+      task = {.planned = &planned, .is_requeued = true};
+      has_requeued = true;
+    }
+    return has_requeued;
   }
 
-  // False: the garbage collector has come further since the plan was made, so there is new work.
-  bool VerifyAll() {
-    const auto is_replaced = [&](const nlohmann::json& reference) {
-      const PlannedObject* owner = plan_.OwnerOf(reference);
+  // A run that has written nothing was not confirmed by the operator, so it must not begin to.
+  bool HasRestoredOwner(const PlannedObject& planned) const {
+    const auto is_replaced = [this](const nlohmann::json& reference) {
+      const PlannedObject* const owner = plan_.OwnerOf(reference);
       return owner != nullptr && owner->is_replaced();
     };
-    ObjectCheck check(api_);
-    bool is_final = true;
-    for (Work& work : work_) {
-      PlannedObject& planned = *work.planned;
-      if (planned.action != UndoAction::kKeep) continue;
-      work.result = check.Verify(planned);
-      if (absl::IsNotFound(work.result) && !work.is_requeued &&
-          last_write_ != absl::InfinitePast() &&
-          std::ranges::any_of(Array(planned.outline(), "metadata.ownerReferences"), is_replaced)) {
-        planned.action = UndoAction::kAdopt;
-        work = {.planned = &planned, .is_requeued = true};
-        is_final = false;
-      }
-    }
-    return is_final;
+    return last_write_ != absl::InfinitePast() &&
+           std::ranges::any_of(Array(planned.outline(), "metadata.ownerReferences"), is_replaced);
   }
 
-  absl::Status Outcome() {
-    std::string failures;
-    std::set<std::string> missing_namespaces;
-    for (const Work& work : work_) {
-      if (work.result.ok()) continue;
-      const nlohmann::json& object = work.planned->outline();
-      StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
-      work.planned->result = work.result;
-      if (work.planned->action == UndoAction::kFail)
-        missing_namespaces.emplace(Str(object, "metadata.namespace"));
+  std::vector<const PlannedObject*> Failed() const {
+    std::vector<const PlannedObject*> failed;
+    for (const ObjectTask& task : tasks_) {
+      PINTLE_CHECK(task.state == TaskState::kDone || !task.planned->result.ok(),
+                   "an object that is given up has an error");
+      if (!task.planned->result.ok()) failed.push_back(task.planned);
     }
-    if (failures.empty()) return absl::OkStatus();
-    const std::string blockers = DescribeBlockers(plan_, api_);
-    std::vector<std::string> advice = {blockers, AdviseOnWebhooks(failures + blockers, api_)};
-    if (std::ranges::any_of(work_, IsDenied)) {
-      advice.emplace_back(
-          "Change the quota, policy or permission that rejects an object, or leave the object out "
-          "with --exclude.");
-    }
-    for (const std::string& name : missing_namespaces) {
-      if (!plan_.namespaces.contains(name) || !plan_.namespaces.at(name).is_null()) continue;
-      advice.push_back(StrCat("Undo the deletion of the namespace ", name, ", or create it empty:",
-                              AdvisedKubectl(api_, {"create", "namespace", name})));
-    }
-    std::erase(advice, "");
-    return base::WithAdvice(absl::AbortedError("some objects are not restored:" + failures),
-                            object::Join(advice, "\n"));
+    return failed;
   }
 
-  ObjectPlan& plan_;
-  LiveApi& api_;
-  Console& console_;
-  ObjectWriter writer_;
-  std::vector<Work> work_;
+  const ObjectPlan& plan_;
+  const WriteDependencies deps_;
+  const ObjectWriter writer_;
+  std::vector<ObjectTask> tasks_;  // in the plan's order
   absl::Time last_write_ = absl::InfinitePast();
 };
 
 }  // namespace
 
-absl::Status WriteObjects(ObjectPlan& plan, LiveApi& api, Console& console,
-                          absl::Duration patience) {
-  return ObjectSchedule(plan, api, console).Run(patience);
+absl::Status WriteObjects(ObjectPlan& plan, const WriteDependencies& deps, absl::Duration timeout) {
+  return ObjectSchedule(plan, deps).Run(timeout);
 }
 
 }  // namespace pintle::server::undo

@@ -1,45 +1,62 @@
 // ObjectWriter: the requests that bring back one object of a plan. Blocks.
 //
-// An object is created with the annotation kUndoPending. One patch then gives it its owners and
-// field managers, and removes that, so a repeated run knows what is left to do.
+// The object's action says what is still to do. Each step does its requests and sets the next one:
+//
+//   kCreate    -> kKeep, if one request has restored everything
+//              -> kFinish, if its owners, status or field managers have to follow
+//              -> kOverwrite, if a controller has meanwhile made an empty one
+//   kFinish    -> kKeep
+//   kOverwrite -> kKeep, or kAdopt if it also needs an owner back
+//   kAdopt     -> kKeep, or kCreate if the garbage collector was faster
+//   kDelete    -> kSkip
+//
+// Between kCreate and kFinish, the object has the annotation kUndoPending. If the undo is
+// interrupted, the next run finds that and finishes the object.
+//
+// Threads may advance different objects at once, unless one of them is an owner of another.
 #pragma once
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
+#include "server/undo/apply/clock.h"
 #include "server/undo/apply/console.h"
 #include "server/undo/apply/live_api.h"
 #include "server/undo/apply/object_plan.h"
 
 namespace pintle::server::undo {
 
-// `live` with the fields reversed in which the planned object differs from its basis. It adds the
-// conflicts to `planned`.
-nlohmann::json WithEditsReversed(PlannedObject& planned, nlohmann::json live,
-                                 const UndoRequest& request);
+struct WriteDependencies {
+  LiveApi& api;
+  Console& console;
+  Clock& clock;
+};
 
 class ObjectWriter {
  public:
-  ObjectWriter(const ObjectPlan& plan, LiveApi& api, Console& console)
-      : plan_(plan), api_(api), console_(console) {}
+  ObjectWriter(const ObjectPlan& plan, const WriteDependencies& deps)
+      : plan_(plan), api_(deps.api), console_(deps.console), clock_(deps.clock) {}
 
-  // Moves its action towards kKeep. Errors: those of LiveApi. UNAVAILABLE also while its deletion
-  // lasts. FAILED_PRECONDITION: it waits for another object of the plan. ABORTED: it has changed.
-  absl::Status Advance(PlannedObject& planned);
+  // Takes steps until the object needs no write, or one fails. Errors: those of LiveApi.
+  // UNAVAILABLE also while its deletion lasts. FAILED_PRECONDITION: it waits for another object of
+  // the plan. ABORTED: somebody else has changed it since the plan was made.
+  absl::Status Advance(PlannedObject& planned) const;
 
  private:
-  absl::Status Create(PlannedObject& planned);
-  absl::Status TakeExisting(PlannedObject& planned);
-  absl::Status Finish(PlannedObject& planned);
-  absl::Status Overwrite(PlannedObject& planned);
-  absl::Status Adopt(PlannedObject& planned);
-  absl::Status Delete(PlannedObject& planned);
-  absl::Status PatchMetadata(PlannedObject& planned, nlohmann::json metadata);
-  absl::StatusOr<nlohmann::json> LiveOwners(const PlannedObject& planned, bool reports);
-  bool ReleaseTaken(nlohmann::json& object, const absl::Status& error);
+  absl::Status TakeStep(PlannedObject& planned) const;
+  absl::Status Create(PlannedObject& planned) const;
+  absl::Status SendCreation(PlannedObject& planned) const;
+  bool GiveUpTakenAddress(nlohmann::json& object, const absl::Status& error) const;
+  absl::Status AcceptExisting(PlannedObject& planned) const;
+  absl::Status Finish(PlannedObject& planned) const;
+  absl::Status RestoreStatus(PlannedObject& planned) const;
+  absl::Status Overwrite(PlannedObject& planned) const;
+  absl::Status Adopt(PlannedObject& planned) const;
+  absl::Status Delete(PlannedObject& planned) const;
+  absl::Status PatchWithOldManagers(PlannedObject& planned, nlohmann::json metadata) const;
 
   const ObjectPlan& plan_;
   LiveApi& api_;
   Console& console_;
+  Clock& clock_;
 };
 
 }  // namespace pintle::server::undo

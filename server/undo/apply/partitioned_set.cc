@@ -4,7 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/json_selectors.h"
@@ -25,7 +24,7 @@ absl::Status RecordHeldRevision(const PlannedObject& set, LiveApi& api) {
                                 {"uid", At(set.live, "metadata.uid")},
                                 {"controller", true}};
   revision["metadata"]["ownerReferences"].push_back(owner);
-  PINTLE_RETURN_IF_ERROR(api.Create(revision).status());
+  PINTLE_RETURN_IF_ERROR(api.Create(revision, "").status());
   return api.PatchStatus(ReferenceTo(set.outline()),
                          {{"currentRevision", At(revision, "metadata.name")}});
 }
@@ -60,11 +59,11 @@ absl::StatusOr<nlohmann::json> SpecBeforeRollout(const PlannedObject& set, LiveA
   return spec;
 }
 
-absl::Status RepeatRollout(PlannedObject& set, LiveApi& api) {
+absl::Status RepeatRollout(PlannedObject& set, LiveApi& api, Clock& clock) {
   PINTLE_RETURN_IF_ERROR(ReadSetAgain(set, api));
   if (Str(set.live, "status.currentRevision").empty() && !RecordHeldRevision(set, api).ok())
     return absl::UnavailableError("it has its older template until its controller has seen that");
-  absl::SleepFor(kRevisionCacheDelay);
+  clock.Sleep(kRevisionCacheDelay);
   PINTLE_RETURN_IF_ERROR(ReadSetAgain(set, api));
   nlohmann::json object = set.live;
   object["spec"] = At(set.Wanted(), "spec");

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/undo/apply/clock.h"
 #include "server/undo/apply/live_api.h"
 #include "server/undo/apply/object_plan.h"
 
@@ -12,6 +13,6 @@ namespace pintle::server::undo {
 
 absl::StatusOr<nlohmann::json> SpecBeforeRollout(const PlannedObject& set, LiveApi& api);
 // UNAVAILABLE until the older template is recorded.
-absl::Status RepeatRollout(PlannedObject& set, LiveApi& api);
+absl::Status RepeatRollout(PlannedObject& set, LiveApi& api, Clock& clock);
 
 }  // namespace pintle::server::undo

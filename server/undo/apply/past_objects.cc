@@ -11,8 +11,10 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
+#include "server/undo/history/helm_record.h"
 #include "server/undo/plan/object_rules.h"
 #include "server/undo/plan/planner.h"
+#include "server/undo/plan/unknown_authors.h"
 
 namespace pintle::server::undo {
 namespace {
@@ -73,7 +75,7 @@ absl::Status CheckNamedCanReturn(const Life& life, const UndoRequest& request, L
   const nlohmann::json object = life.first->object.Unpack();
   if (const std::string reason = WhySkipped(object); !reason.empty()) {
     return base::Obstacle(StrCat(LabelOf(object), " is not restored: ", reason),
-                          "To see its versions, run: " + request.History());
+                          "To see its versions, run: " + request.HistoryCommand());
   }
   const std::string name(Str(object, "metadata.namespace"));
   if (name.empty()) return absl::OkStatus();
@@ -85,10 +87,40 @@ absl::Status CheckNamedCanReturn(const Life& life, const UndoRequest& request, L
           request.Again({"object", "--namespace", "--only"}, "namespace/" + name));
 }
 
+void NoteStorageOfVolumes(const UndoScope& scope, ObjectPlan& plan) {
+  const bool has_gaps = scope.misses_changes || scope.selector.is_behind;
+  for (const auto& [key, lives] : scope.lives->by_key()) {
+    const nlohmann::json& object = lives.back().last->outline();
+    if (IsKind(object, "PersistentVolume"))
+      plan.storage[std::string(Str(object, "metadata.name"))] = StorageOf(lives.back(), has_gaps);
+  }
+}
+
+// The record of an upgrade is a created object, so it stays unless the operator asks otherwise.
+void WarnOfHelmUpgrades(const UndoScope& scope, ObjectPlan& plan) {
+  if (plan.request.deletes_created) return;
+  for (const auto& [key, lives] : scope.lives->by_key()) {
+    const Life& life = lives.back();
+    const auto record =
+        HelmRecord::Of(plan.request.selection.keys.Parse(key).value_or(ObjectKey()));
+    if (!record || record->revision == 1 || !life.creation || !life.creation->is_selected ||
+        life.deletion || !life.first->helm_status.starts_with("pending") ||
+        life.last->helm_status != "deployed")
+      continue;
+    plan.warnings.push_back(StrCat("Helm keeps revision ", record->revision, " of the release ",
+                                   activity::Printable(record->release),
+                                   ", and its next upgrade starts from that. To reverse it, run: ",
+                                   record->CommandToReturnTo(record->revision - 1)));
+  }
+}
+
 class PastObjectsBuilder {
  public:
-  PastObjectsBuilder(const UndoScope& scope, ObjectPlan& plan)
-      : keys_(plan.request.selection.keys), scope_(scope), plan_(plan) {}
+  PastObjectsBuilder(const UndoScope& scope, bool records_authors, ObjectPlan& plan)
+      : keys_(plan.request.selection.keys),
+        scope_(scope),
+        records_authors_(records_authors),
+        plan_(plan) {}
 
   absl::Status Add(const UndoChoice& choice) {
     const Life& life = *choice.life;
@@ -99,6 +131,8 @@ class PastObjectsBuilder {
         UndoRow::Of(choice), version.object,
         life.last->object,   choice.basis == nullptr ? PackedObject() : choice.basis->object,
         life.definition,     choice.may_create};
+    planned.is_skipped = version.is_skipped;
+    planned.is_author_recorded = records_authors_ && !life.last->is_foreign;
     if (planned.should_exist()) {
       if (!version.lost_field.empty())
         Note(StrCat(life.key, " loses a field that is unknown here: ", version.lost_field));
@@ -167,6 +201,7 @@ class PastObjectsBuilder {
 
   const ObjectKeys& keys_;
   const UndoScope& scope_;
+  const bool records_authors_;
   ObjectPlan& plan_;
   std::map<std::string, std::string> served_;  // by CRD and stored version
   int notes_ = 0;
@@ -178,7 +213,7 @@ class PastObjectsBuilder {
 absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, LiveApi& api,
                                     ObjectPlan& plan) {
   const UndoRequest& request = plan.request;
-  const Selection& selection = request.selection;
+  const ChangeSelection& selection = request.selection;
   // A namespace's administrator may list nothing elsewhere.
   const std::string name_space =
       selection.targets.empty() ? selection.name_space : request.target().ScopeNamespace();
@@ -191,8 +226,11 @@ absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, Li
   PINTLE_ASSIGN_OR_RETURN(const UndoScope scope,
                           ReadUndoScope(past, request, selector, &decoder, read_live));
   plan.warnings = scope.warnings;
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<UndoChoice> choices,
-                          PlanUndo(request, scope, plan.warnings));
+  if (scope.unknown_authors > 0)
+    plan.warnings.push_back(UnknownAuthorsWarning(request, scope.unknown_authors));
+  UndoPlanner planner(request);
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<UndoChoice> choices, planner.Plan(scope));
+  PINTLE_RETURN_IF_ERROR(planner.CheckMatched(plan.warnings));
   plan.heading = selector.Heading(request);
   plan.misses_changes = scope.misses_changes || !scope.left_out.empty();
   if (!scope.left_out.empty()) {
@@ -205,7 +243,10 @@ absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, Li
   if (!scope.named_key.empty())
     PINTLE_RETURN_IF_ERROR(
         CheckNamedCanReturn(scope.lives->Of(scope.named_key).front(), request, api));
-  PastObjectsBuilder builder(scope, plan);
+  NoteStorageOfVolumes(scope, plan);
+  WarnOfHelmUpgrades(scope, plan);
+  PastObjectsBuilder builder(
+      scope, past.is_archive() && selection.keys.is_default() && selector.doubt.empty(), plan);
   for (const UndoChoice& choice : choices) {
     PINTLE_RETURN_IF_ERROR(builder.Add(choice));
     plan.misses_changes |= !choice.version->problem.ok() && !choice.life->edits.empty();

@@ -11,17 +11,17 @@
 
 namespace pintle::server::undo {
 
-// kAdopt: it exists, and gets an owner back. kLeave: it is only named. kFail: it cannot return.
+// Those before kKeep need a write.
 enum class UndoAction : uint8_t {
   kCreate,
-  kFinish,
+  kFinish,  // it was created, and still lacks its owners, status or field managers
   kOverwrite,
-  kAdopt,
+  kAdopt,  // it exists, and gets an owner back
   kDelete,
-  kKeep,
-  kLeave,
-  kFail,
-  kSkip
+  kKeep,   // it exists, and stays as it is
+  kLeave,  // it is only named, because the undo should not touch it
+  kFail,   // it cannot return
+  kSkip,   // it does not exist, and is not to be created
 };
 
 // Of one object or key.
@@ -30,6 +30,10 @@ struct UndoRow {
   static UndoRow Of(const UndoChoice& choice);
 
   bool needs_write() const { return action < UndoAction::kKeep; }
+  bool is_reversed() const {
+    return !is_partial && result.ok() &&
+           (action == UndoAction::kKeep || action == UndoAction::kSkip);
+  }
   void AddNote(const std::string& text) { note += (note.empty() ? "" : "; ") + text; }
 
   std::string key{};
@@ -40,8 +44,30 @@ struct UndoRow {
   std::string note{};
   std::vector<FieldDifference> fields{};
   FieldNotes conflicts{};
-  bool is_partial = false;  // some of its selected changes stay
+  bool is_partial = false;   // some of its selected changes stay
+  bool is_unwanted = false;  // the selection has created it
   absl::Status result{};
+};
+
+// What all rows of an undo amount to.
+class UndoOutcome {
+ public:
+  // `misses_changes`: the selection may have more than the rows.
+  explicit UndoOutcome(bool misses_changes) : misses_changes_(misses_changes) {}
+
+  void Add(const UndoRow& row);
+  bool is_complete() const { return unreversed_ == 0 && !misses_changes_; }
+  // In these, `writes` says whether the undo has written something.
+  // An error if it has written nothing, unless the cluster is already as the undo wants it. So an
+  // undo that has reversed everything succeeds again.
+  absl::Status CheckReversesSomething(bool writes) const;
+  // The last line. `after_writes` follows "Done".
+  std::string Summary(bool writes, const std::string& after_writes) const;
+
+ private:
+  const bool misses_changes_;
+  int64_t unreversed_ = 0;
+  bool has_row_as_wanted_ = false;
 };
 
 }  // namespace pintle::server::undo

@@ -113,17 +113,34 @@ class VolumePlanner {
           StrCat("with its volume ", name, is_reclaimed ? ", unless that is reclaimed first" : ""));
       NoteIfEndangered(*live, true);
     } else if (!last.is_null() && IsForClaim(last, claim.outline()) &&
-               (!GoesWithClaim(last) || (!live->is_null() && !claim.live.is_null()))) {
+               MayStillHaveStorage(last, *live, claim)) {
       claim.AddNote(StrCat("with its volume ", name, ", if the storage behind that still exists"));
       RestoreVolume(last, *live);
     } else {
       plan_.warnings.push_back(GiveUpVolume(claim, why, plan_));
-      PlannedObject* volume = plan_.Find("PersistentVolume", "", name);
-      if (volume == nullptr || volume->action != UndoAction::kCreate) return;
-      // Or the claim would be bound to storage that is gone.
-      volume->action = UndoAction::kSkip;
-      volume->note = "its storage was reclaimed";
+      SkipVolumeOfLostData(name);
     }
+  }
+
+  // `last`: the volume's last version. `live`: null, or it is being deleted.
+  bool MayStillHaveStorage(const nlohmann::json& last, const nlohmann::json& live,
+                           const PlannedObject& claim) const {
+    if (!GoesWithClaim(last)) return true;
+    // A volume is not released while its claim exists.
+    if (!live.is_null()) return !claim.live.is_null();
+    return plan_.StorageOf(Str(last, "metadata.name")) == VolumeStorage::kIntact;
+  }
+
+  // If it returned, its claim would be bound to storage that may be gone.
+  void SkipVolumeOfLostData(const std::string& name) {
+    PlannedObject* const volume = plan_.Find("PersistentVolume", "", name);
+    const VolumeStorage storage = plan_.StorageOf(name);
+    if (volume == nullptr || volume->action != UndoAction::kCreate ||
+        storage == VolumeStorage::kIntact)
+      return;
+    volume->action = UndoAction::kSkip;
+    volume->note = storage == VolumeStorage::kReclaimed ? "its storage was reclaimed"
+                                                        : "its storage may have been reclaimed";
   }
 
   void WarnIfRebound(const PlannedObject& claim) {
@@ -153,12 +170,30 @@ class VolumePlanner {
     (volume == nullptr ? plan_.Add(planned) : *volume) = planned;
   }
 
+  // If only the volume was deleted, its claim still has the old UID. Without that in its claimRef,
+  // the volume would count as bound to another claim.
+  void KeepBindingToLiveClaim(PlannedObject& volume) {
+    const nlohmann::json holder = At(volume.last.Unpack(), "spec.claimRef");
+    if (!volume.live.is_null() || Str(holder, "uid").empty()) return;
+    const nlohmann::json claim =
+        api_.GetOutline({"v1", "PersistentVolumeClaim", std::string(Str(holder, "namespace")),
+                         std::string(Str(holder, "name"))})
+            .value_or(nlohmann::json());
+    // A claim that goes would release the volume, and its storage could then be deleted.
+    const auto name_space = plan_.namespaces.find(Str(holder, "namespace"));
+    if (At(claim, "metadata.uid") == At(holder, "uid") && !IsBeingDeleted(claim) &&
+        (name_space == plan_.namespaces.end() || !IsBeingDeleted(name_space->second)))
+      volume.adjustments["spec"]["claimRef"] = holder;
+  }
+
   void PlanVolume(PlannedObject& volume) {
+    KeepBindingToLiveClaim(volume);
     if (IsRetained(volume.live.is_null() ? volume.last.Unpack() : volume.live)) {
       Set(volume.adjustments, kReclaimPolicy, "Retain");
       return;
     }
-    if (volume.live.is_null() && GoesWithClaim(volume.past.Unpack())) {
+    if (volume.live.is_null() && GoesWithClaim(volume.past.Unpack()) &&
+        plan_.StorageOf(Str(volume.outline(), "metadata.name")) != VolumeStorage::kIntact) {
       plan_.warnings.push_back(
           LabelOf(volume.outline()) +
           " did not have the reclaim policy Retain, so the storage behind it may be gone");

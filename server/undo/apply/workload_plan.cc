@@ -97,6 +97,10 @@ void PlanUnfinishedJob(PlannedObject& job, const nlohmann::json& object, ObjectP
 }  // namespace
 
 void PlanWorkload(PlannedObject& planned, ObjectPlan& plan, const LiveApi& api) {
+  if (IsBuiltInObject(planned.outline()) &&
+      !IsAnyKind(planned.outline(),
+                 {"Job", "Pod", "CronJob", "Deployment", "StatefulSet", "DaemonSet"}))
+    return;
   const nlohmann::json object = planned.past.Unpack();
   const nlohmann::json last = IsBuiltInObject(object) ? nlohmann::json() : planned.last.Unpack();
   if (IsKind(object, "Job")) {

@@ -14,12 +14,6 @@ namespace {
 
 // A Deployment's default progress deadline.
 constexpr absl::Duration kMaxPauseInRollout = absl::Minutes(10);
-constexpr std::string_view kServiceResource = "services/specs";
-
-bool IsReferredToByName(const ObjectKey& object) {
-  return object.resource == kNamespaceResource || object.resource == kCrdResource ||
-         object.resource == kServiceResource;
-}
 
 bool IsInEveryNamespace(const ObjectKey& object) {
   return (object.resource == "serviceaccounts" && object.name == "default") ||
@@ -68,64 +62,64 @@ void CauseFinder::Link(const Step& step) {
   Remember(step, chain);
 }
 
+// Those whose controllers manage the object: by UID, or a container by its key.
 std::vector<std::string> CauseFinder::OwnersOf(const Step& step) const {
-  const ObjectKey& object = step.object;
   if (!step.before.owners.empty()) return step.before.owners;
-  if (object.resource == "services/endpoints")
-    return {selection_.keys.KeyOf({kServiceResource, object.name_space, object.name})};
-  if (step.change.kind == ChangeKind::kCreated && IsInEveryNamespace(object))
-    return {selection_.keys.KeyOf({kNamespaceResource, "", object.name_space})};
+  if (step.object.resource == "services/endpoints" ||
+      (step.change.kind == ChangeKind::kCreated && IsInEveryNamespace(step.object)))
+    return {ContainersOf(selection_.keys, step.change.key).back()};
   return step.after.owners;  // an adoption
 }
 
-CauseFinder::Chain CauseFinder::DeletionOf(const std::string& id) {
-  const Deletion* const found = deletions_.Find(id);
-  return found == nullptr ? Chain() : found->chain;
+const CauseFinder::DeletedObject* CauseFinder::DeletedWithUid(const std::string& uid) const {
+  return static_cast<const DeletedObject*>(graph_.OfUid(uid));
 }
 
-CauseFinder::Chain CauseFinder::DeletionBehind(const Step& step) {
-  const ChangeKind kind = step.change.kind;
-  if (kind == ChangeKind::kCreated) {
-    // The controller has not yet seen its owner go.
-    return step.after.owners.empty() ? Chain() : DeletionOfOwners(step);
+CauseFinder::Chain CauseFinder::DeletionBehind(const Step& step) const {
+  const ObjectChange& change = step.change;
+  if (change.kind == ChangeKind::kDeleted)
+    return DeletionAbove(
+        {.key = change.key, .owners = OwnersThatDoom(step), .created = change.revision});
+  // A controller has created it before it saw the owner go.
+  if (change.kind == ChangeKind::kCreated) return DeletionAbove({.owners = OwnersThatDoom(step)});
+  if (step.before.is_terminating) {
+    const DeletedObject* const itself = DeletedWithUid(change.uid);
+    return itself == nullptr ? Chain() : itself->chain;
   }
-  if (kind != ChangeKind::kDeleted) {
-    if (step.before.is_terminating) return DeletionOf(step.change.uid);
-    for (const std::string& owner : step.before.owners) {
-      if (std::ranges::count(step.after.owners, owner) == 0 && deletions_.Find(owner) != nullptr)
-        return DeletionOf(owner);
-    }
-    return {};
+  // The garbage collector removes the references to a deleted owner from the objects that stay.
+  for (const std::string& uid : step.before.owners) {
+    const DeletedObject* const owner = DeletedWithUid(uid);
+    if (owner != nullptr && std::ranges::count(step.after.owners, uid) == 0) return owner->chain;
   }
-  // The first of these sealed its fate.
-  const ObjectKeys& keys = selection_.keys;
-  Chain earliest;
-  bool is_in_scope = false;
-  for (const Chain& each :
-       {DeletionOfOwners(step),
-        DeletionOf(keys.KeyOf({kNamespaceResource, "", step.object.name_space})),
-        DeletionOf(keys.KeyOf({kCrdResource, "", step.object.CrdName()}))}) {
-    if (each.first == nullptr || (earliest.first != nullptr && earliest.first->id < each.first->id))
-      continue;
-    is_in_scope = each.is_in_scope || (is_in_scope && each.first == earliest.first);
-    earliest = {each.first, is_in_scope};
-  }
-  return earliest;
+  return {};
 }
 
-// A dependent goes with its last owner.
-CauseFinder::Chain CauseFinder::DeletionOfOwners(const Step& step) {
-  Chain latest;
-  for (const std::string& owner : OwnersOf(step)) {
-    const Deletion* const deletion = deletions_.Find(owner);
-    if (deletion == nullptr || deletion->orphans_dependents) {
-      // The garbage collector knows of owners that went before the window.
-      if (step.change.author.role() != AuthorRole::kComponent) return {};
-    } else if (latest.first == nullptr || latest.first->id < deletion->chain.first->id) {
-      latest = deletion->chain;
+CauseFinder::Chain CauseFinder::DeletionAbove(const DependencyNode& dependent) const {
+  const auto* const parent = static_cast<const DeletedObject*>(graph_.FateOf(dependent).taken_by);
+  if (parent == nullptr) return {};
+  // A pod may go with its namespace, and also with a selected Deployment in that namespace.
+  Chain chain = parent->chain;
+  for (const std::string& uid : dependent.owners) {
+    const Chain& of_owner = DeletedWithUid(uid)->chain;
+    chain.is_in_scope |= of_owner.first == chain.first && of_owner.is_in_scope;
+  }
+  return chain;
+}
+
+// The deleted owners. It is empty if one of the owners keeps the object alive or has orphaned it,
+// because then the author has deleted the object for another reason.
+std::vector<std::string> CauseFinder::OwnersThatDoom(const Step& step) const {
+  std::vector<std::string> deleted;
+  for (const std::string& uid :
+       step.before.owners.empty() ? step.after.owners : step.before.owners) {
+    const DeletedObject* const owner = DeletedWithUid(uid);
+    if (owner != nullptr && !owner->orphans_dependents) {
+      deleted.push_back(uid);
+    } else if (step.change.author.role() != AuthorRole::kComponent) {
+      return {};  // unlike the garbage collector, which knows of owners that went before the window
     }
   }
-  return latest;
+  return deleted;
 }
 
 CauseFinder::Chain CauseFinder::TriggerBehind(const Step& step) {
@@ -177,23 +171,50 @@ void CauseFinder::RememberTrigger(const Step& step, const Chain& chain, const st
   losses_.Erase(id);
 }
 
+void CauseFinder::RememberDeletion(const Step& step, const Chain& chain) {
+  constexpr size_t kMaxDeletedObjects = 100'000;
+  const ObjectChange& change = step.change;
+  auto known = deleted_by_key_.find(change.key);
+  const bool is_deleted = !change.after || change.is_terminating;
+  if (known != deleted_by_key_.end() && (!is_deleted || known->second->uid != change.uid)) {
+    // Controllers delete the Endpoints of a Service after the Service is gone. So a container keeps
+    // its dependents until another object takes its name.
+    known->second->removed = change.revision - 1;
+    deleted_by_key_.erase(known);
+    known = deleted_by_key_.end();
+  }
+  // An edit of what was terminating before the window deletes nothing.
+  if (known == deleted_by_key_.end() && is_deleted && change.kind != ChangeKind::kEdited) {
+    DeletedObject& added = deleted_.emplace_back(
+        DeletedObject{{.key = change.key,
+                       .uid = change.uid,
+                       .owners = OwnersThatDoom(step),
+                       .created = change.revision,
+                       .deletion = DependencyNode::Deletion{change.revision, change.author}},
+                      chain});
+    graph_.Add(added);
+    known = deleted_by_key_.emplace(change.key, &added).first;
+  }
+  if (known != deleted_by_key_.end())
+    known->second->orphans_dependents |= step.after.orphans_dependents;
+  if (deleted_.size() <= kMaxDeletedObjects) return;
+  if (deleted_.front().removed == INT64_MAX) deleted_by_key_.erase(deleted_.front().key);
+  graph_.Remove(deleted_.front());
+  deleted_.pop_front();
+}
+
 void CauseFinder::Remember(const Step& step, const Chain& chain) {
   const ObjectChange& change = step.change;
+  RememberDeletion(step, chain);
   std::vector<std::string> ids;
   if (!change.uid.empty()) ids.push_back(change.uid);
-  if (IsReferredToByName(step.object)) ids.push_back(change.key);
+  if (IsContainer(step.object)) ids.push_back(change.key);
   for (const std::string& id : ids) {
     if (change.after && !change.is_terminating) {
       RememberTrigger(step, chain, id);
-      deletions_.Erase(id);
-      continue;
+    } else {
+      triggers_.Erase(id);
     }
-    triggers_.Erase(id);
-    Deletion* deletion = deletions_.Find(id);
-    // An edit of what was terminating before the window deletes nothing.
-    if (deletion == nullptr && change.kind != ChangeKind::kEdited)
-      deletion = deletions_.Put(id, {chain});
-    if (deletion != nullptr) deletion->orphans_dependents |= step.after.orphans_dependents;
   }
   if (change.kind != ChangeKind::kDeleted || change.cause != nullptr) return;
   for (const std::string& owner : step.before.owners) losses_.Put(owner, {chain, change.time});

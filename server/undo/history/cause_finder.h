@@ -1,15 +1,19 @@
 // CauseFinder: links each change of an object to the earlier one that made a controller act.
 //
-// The evidence is owner references, the namespace and the CRD. In doubt, a change has no cause:
-// a wrong link would hide it. This only folds the rows of `pintle history`; no undo depends on it.
+// A deletion follows from another as the DependencyGraph says. To that, this adds what controllers
+// do after an owner was created or edited, which only folds rows: no undo depends on it. In doubt,
+// a change has no cause, because a wrong link would hide it.
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/undo/history/dependency_graph.h"
 #include "server/undo/history/object_changes.h"
 #include "server/undo/history/object_facts.h"
 #include "server/undo/history/recent_map.h"
@@ -26,7 +30,8 @@ class CauseFinder {
     const ObjectFacts& after;
   };
 
-  explicit CauseFinder(const Selection& selection) : selection_(selection) {}
+  explicit CauseFinder(const ChangeSelection& selection)
+      : selection_(selection), graph_(selection.keys) {}
 
   // Sets `cause`, `is_routine` and `is_in_scope`. Call it in order, for all changes but noise.
   void Link(const Step& step);
@@ -36,7 +41,8 @@ class CauseFinder {
     std::shared_ptr<const ChangeHeader> first;  // null: there is none
     bool is_in_scope = false;
   };
-  struct Deletion {
+  // The graph has only objects whose deletion began in the window.
+  struct DeletedObject : DependencyNode {
     Chain chain;
     bool orphans_dependents = false;
   };
@@ -49,17 +55,21 @@ class CauseFinder {
   };
 
   std::vector<std::string> OwnersOf(const Step& step) const;
-  Chain DeletionOf(const std::string& id);
-  Chain DeletionBehind(const Step& step);
-  Chain DeletionOfOwners(const Step& step);
+  const DeletedObject* DeletedWithUid(const std::string& uid) const;
+  Chain DeletionBehind(const Step& step) const;
+  Chain DeletionAbove(const DependencyNode& dependent) const;
+  std::vector<std::string> OwnersThatDoom(const Step& step) const;
   Chain TriggerBehind(const Step& step);
   static bool IsReaction(const Step& step, const Trigger& trigger);
   void RememberTrigger(const Step& step, const Chain& chain, const std::string& id);
+  void RememberDeletion(const Step& step, const Chain& chain);
   void Remember(const Step& step, const Chain& chain);
 
-  const Selection& selection_;
-  // Both by UID. What others refer to by name is also there by its key.
-  RecentMap<Deletion> deletions_;
+  const ChangeSelection& selection_;
+  DependencyGraph graph_;
+  std::deque<DeletedObject> deleted_;                     // the nodes of the graph, oldest first
+  std::map<std::string, DeletedObject*> deleted_by_key_;  // until the key is used again
+  // By UID, and for a container also by key.
   RecentMap<Trigger> triggers_;
   // By an owner's UID: the deletion of a dependent that it has not yet replaced.
   RecentMap<Trigger> losses_;

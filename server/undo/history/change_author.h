@@ -22,7 +22,8 @@ class ChangeAuthor : public replica::Author {
   explicit ChangeAuthor(std::string_view encoded);
 
   // For an object in kube-apiserver's encoding, or under another --etcd-prefix. The etcd client is
-  // then an API server, whose own users are unknown.
+  // then an API server, whose own users are unknown. That does not hold for a request that deletes
+  // several keys, which no API server sends.
   void NoteForeignObject(bool has_other_prefix);
 
   // The user, or else the certificate. Empty: unknown.
@@ -42,10 +43,5 @@ class ChangeAuthor : public replica::Author {
   std::shared_ptr<const std::string> encoded_;  // the fields refer to it
   bool is_api_server_ = false;
 };
-
-// It is protobuf, or JSON with a line feed, or encrypted, so that nobody can tell.
-inline bool MayBeFromKubeApiserver(std::string_view stored) {
-  return stored.starts_with("k8s") || stored.ends_with('\n');
-}
 
 }  // namespace pintle::server::undo

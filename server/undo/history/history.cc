@@ -17,18 +17,18 @@
 namespace pintle::server::undo {
 namespace {
 
-History::Form HistoryFormOf(const Selection& selection) {
-  if (selection.targets.empty()) return History::Form::kChanges;
-  if (selection.targets.front().is_single()) return History::Form::kVersions;
+HistoryListing::Form HistoryFormOf(const ChangeSelection& selection) {
+  if (selection.targets.empty()) return HistoryListing::Form::kChanges;
+  if (selection.targets.front().is_single()) return HistoryListing::Form::kVersions;
   const bool asks_for_changes =
       !selection.authors.empty() || (selection.since && !selection.names_keys());
-  return asks_for_changes ? History::Form::kChanges : History::Form::kLastChanges;
+  return asks_for_changes ? HistoryListing::Form::kChanges : HistoryListing::Form::kLastChanges;
 }
 
 // Moves `since` up to the oldest version that is shown, and one more to notice a cut. So a busy key
 // does not cost the whole archive. Returns the notes on what was passed.
 absl::StatusOr<std::vector<std::string>> SkipToNewestVersions(const Past& past, size_t limit,
-                                                              Selection& selection) {
+                                                              ChangeSelection& selection) {
   PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
   PINTLE_ASSIGN_OR_RETURN(int64_t first, past.RevisionAt(selection.until));
   size_t count = 0;
@@ -44,7 +44,8 @@ absl::StatusOr<std::vector<std::string>> SkipToNewestVersions(const Past& past, 
 }
 
 // The version that lasted through the window. Its time and author are in older files.
-absl::Status AddUnchangedVersion(const Past& past, const Selection& selection, HistoryRows& rows) {
+absl::Status AddUnchangedVersion(const Past& past, const ChangeSelection& selection,
+                                 HistoryRows& rows) {
   PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
   PINTLE_ASSIGN_OR_RETURN(const int64_t last, past.RevisionAt(selection.until));
   if (query.after == 0 || last == 0) return absl::OkStatus();
@@ -63,7 +64,7 @@ absl::Status AddUnchangedVersion(const Past& past, const Selection& selection, H
 }
 
 // For a history without rows: tells an uneventful window from a mistyped name.
-absl::Status CheckTargetsExist(const Past& past, const Selection& selection) {
+absl::Status CheckTargetsExist(const Past& past, const ChangeSelection& selection) {
   std::vector<std::string> names;
   bool exists = selection.targets.empty();
   for (const Target& target : selection.targets) {
@@ -80,7 +81,7 @@ absl::Status CheckTargetsExist(const Past& past, const Selection& selection) {
                                     selection.since ? " in this window" : ""));
 }
 
-absl::Status CheckTargetsWorthSearching(const Past& past, const Selection& selection) {
+absl::Status CheckTargetsWorthSearching(const Past& past, const ChangeSelection& selection) {
   if (selection.since || selection.targets.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
   absl::Status worth = past.changes().CheckWorthSearching(query.keys, query.through);
@@ -94,12 +95,13 @@ absl::Status CheckTargetsWorthSearching(const Past& past, const Selection& selec
 
 }  // namespace
 
-absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection,
-                                    const ObjectDecoder& decoder, const HistoryOptions& options) {
+absl::StatusOr<HistoryListing> ReadHistory(const Past& past, const ChangeSelection& selection,
+                                           const ObjectDecoder& decoder,
+                                           const HistoryOptions& options) {
   PINTLE_RETURN_IF_ERROR(CheckTargetsWorthSearching(past, selection));
-  const History::Form form = HistoryFormOf(selection);
-  const bool of_versions = form == History::Form::kVersions;
-  Selection narrowed = selection;
+  const HistoryListing::Form form = HistoryFormOf(selection);
+  const bool of_versions = form == HistoryListing::Form::kVersions;
+  ChangeSelection narrowed = selection;
   std::vector<std::string> missing;
   if (of_versions) {
     PINTLE_ASSIGN_OR_RETURN(missing, SkipToNewestVersions(past, options.limit, narrowed));
@@ -117,22 +119,24 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
     has_matched |= change.is_in_scope;
     if (change.is_selected) {
       rows.Add(change);
-    } else if (change.is_in_scope && change.author.role() == AuthorRole::kUnknown &&
-               change.cause == nullptr && selection.command.empty()) {
-      ++without_author;
+      return absl::OkStatus();
     }
+    rows.AddUnlisted(change);
+    if (change.is_in_scope && change.author.role() == AuthorRole::kUnknown &&
+        change.cause == nullptr && selection.command.empty())
+      ++without_author;
     return absl::OkStatus();
   };
   const ChangeReading reading{
       .includes_noise = options.includes_noise || of_versions,
-      .finds_causes = form == History::Form::kChanges,
-      .needs_before = !selection.names_keys() && form != History::Form::kLastChanges};
+      .finds_causes = form == HistoryListing::Form::kChanges,
+      .needs_before = !selection.names_keys() && form != HistoryListing::Form::kLastChanges};
   PINTLE_ASSIGN_OR_RETURN(const ChangesRead read,
                           ReadObjectChanges(past, narrowed, decoder, reading, visit));
   if (of_versions && rows.empty() && selection.authors.empty())
     PINTLE_RETURN_IF_ERROR(AddUnchangedVersion(past, selection, rows));
 
-  History history = rows.Take();
+  HistoryListing history = rows.Take();
   history.has_gap = read.has_gap || !missing.empty();
   const auto note = [&history](const std::string& text) {
     if (!text.empty() && std::ranges::count(history.notes, text) == 0)

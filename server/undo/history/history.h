@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/undo/history/command_groups.h"
 #include "server/undo/history/differences.h"
 #include "server/undo/history/object_changes.h"
 
@@ -20,20 +21,10 @@ struct HistoryOptions {
   bool shows_values = false;
   bool includes_noise = false;
   bool unfolds = false;
-  // For the undo commands that it suggests, each with a space before it.
-  std::string source_flags{};
-  std::string filter_flags{};
+  AdvisedFlags advised_flags{};
 };
 
-// The changes of one command. Without a session, their times only suggest that they are.
-struct ChangeGroup {
-  const HistoryOptions& options;
-  ChangeHeader first;
-  int64_t last_revision = 0;
-  absl::Time last_time{};
-  bool has_edits = false;
-  std::string helm_record{};  // the key of a release's record, until Helm has written it again
-};
+inline constexpr size_t kMaxListedInRow = 1000;  // folded changes; the others are only counted
 
 struct HistoryRow {
   ChangeHeader change;
@@ -47,9 +38,14 @@ struct HistoryRow {
   // By kind of change and type. The list has only the first of them.
   std::map<std::pair<ChangeKind, std::string>, int64_t> consequence_counts;
   std::vector<ChangeHeader> consequences;
+  // The other deletions of its request, or of a command that has deleted many objects of one type.
+  // They are counted by type, which is empty for plain keys. The list has only the first of them.
+  std::map<std::string, int64_t> companion_counts;
+  std::vector<ChangeHeader> companions;
 };
 
-struct History {
+// What one run of the command shows.
+struct HistoryListing {
   enum class Form : uint8_t {
     kVersions,     // of one object or key
     kLastChanges,  // of each key with a prefix, or of each object of a kind without a window
@@ -63,7 +59,8 @@ struct History {
 };
 
 // NOT_FOUND: the selection names what the past does not have. An uneventful window is no error.
-absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection,
-                                    const ObjectDecoder& decoder, const HistoryOptions& options);
+absl::StatusOr<HistoryListing> ReadHistory(const Past& past, const ChangeSelection& selection,
+                                           const ObjectDecoder& decoder,
+                                           const HistoryOptions& options);
 
 }  // namespace pintle::server::undo

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
+#include "base/hash64.h"
 #include "object/text.h"
 
 namespace pintle::server::undo {
@@ -18,85 +20,129 @@ bool IsConfidentialPair(const std::string& key, const std::string& value, const 
           (value.starts_with("k8s") || Contains(value, "\"Secret\"")));
 }
 
+void AppendListed(const std::vector<ChangeHeader>& more, std::vector<ChangeHeader>& list) {
+  for (size_t i = 0; i < more.size() && list.size() < kMaxListedInRow; ++i) list.push_back(more[i]);
+}
+
 }  // namespace
 
 void HistoryRows::Add(const ObjectChange& change) {
   const bool ends_deletion = change.kind == ChangeKind::kRemoved ||
                              (change.kind == ChangeKind::kEdited && change.is_terminating);
-  if (form_ == History::Form::kLastChanges) {
-    const auto [last, is_new] = row_of_key_.try_emplace(change.key, change.id);
-    if (!is_new) rows_.erase(std::exchange(last->second, change.id));
+  if (form_ == HistoryListing::Form::kLastChanges) {
+    ForgetLastChange(change.key);
   } else if (change.cause != nullptr && !options_.unfolds &&
              selection_.MatchesAuthor(change.cause->author)) {
     if (ends_deletion || FoldIntoCause(change) || !selection_.MatchesKey(change.key)) return;
   }
-  HistoryRow& row = rows_[change.id];
+  const bool lists_changes = form_ == HistoryListing::Form::kChanges;
+  const bool is_automatic = change.is_routine || change.author.role() == AuthorRole::kComponent;
+  const bool is_requested = !is_automatic && change.cause == nullptr && !change.is_noise;
+  auto group = lists_changes && is_requested ? groups_.Add(change) : nullptr;
+  if (FoldIntoRequest(change)) return;
+
+  const auto [entry, is_new] = rows_.try_emplace(change.id);
+  PINTLE_CHECK(is_new, "each change has an ID of its own");
+  HistoryRow& row = entry->second;
   row.change = static_cast<const ChangeHeader&>(change);
+  row.group = std::move(group);
   row.is_terminating = change.is_terminating;
   row.cause = change.cause;
-  if (form_ != History::Form::kLastChanges) AddDetails(change, row);
-  const bool is_automatic = change.is_routine || change.author.role() == AuthorRole::kComponent;
-  if (form_ == History::Form::kChanges && is_automatic) {
-    rows_of_components_.push_back(change.id);
-  } else if (form_ == History::Form::kChanges && change.cause == nullptr && !change.is_noise) {
-    AddToGroup(row);
+  if (change.is_bulk_deletion) bulk_row_ = change.id;
+  if (form_ == HistoryListing::Form::kLastChanges) {
+    row_of_key_[change.key] = change.id;
+  } else {
+    AddDetails(change, row);
   }
+  if (lists_changes && is_automatic) rows_of_components_.push_back(change.id);
+  if (row.group != nullptr && change.kind == ChangeKind::kDeleted && !options_.unfolds)
+    FoldSweep(row);
   if (rows_.size() > options_.limit) DropOne();
 }
 
-void HistoryRows::AddToGroup(HistoryRow& row) {
-  constexpr absl::Duration kMaxPauseInHelm = absl::Minutes(5);  // its default --timeout
-  const ChangeHeader& change = row.change;
-  const ChangeAuthor& author = change.author;
-  // Helm writes a release's record first and last.
-  const auto uninstalls = [](const FieldDifference& each) {
-    return each.after == "\"uninstalling\"";
-  };
-  const bool begins_helm =
-      Contains(change.key, "/sh.helm.release.") &&
-      (change.kind == ChangeKind::kCreated || std::ranges::any_of(row.differences, uninstalls));
-  const std::string who =
-      author.session.empty() ? StrCat("user ", author.name()) : CommandIdOf(author);
-  // The suggested revisions select by the user alone, so they end before its next command.
-  for (const std::string_view name : {author.name(), author.impersonator}) {
-    if (const std::string other = StrCat("user ", name); other != who && !name.empty())
-      groups_.Erase(other);
+void HistoryRows::AddUnlisted(const ObjectChange& change) {
+  if (form_ == HistoryListing::Form::kChanges && selection_.MatchesAuthor(change.author) &&
+      change.cause == nullptr &&
+      HelmRecord::Of(selection_.keys.Parse(change.key).value_or(ObjectKey())))
+    groups_.Add(change);
+}
+
+HistoryRow* HistoryRows::RowOf(int64_t change_id) {
+  auto found = rows_.find(change_id);
+  if (found == rows_.end()) {
+    if (const int64_t* const row = row_of_companion_.Find(StrCat(change_id)))
+      found = rows_.find(*row);
   }
-  std::shared_ptr<ChangeGroup>* last = groups_.Find(who);
-  const auto continues = [&](const ChangeGroup& group) {
-    if (!author.session.empty() || change.revision == group.last_revision) return true;
-    const ChangeAuthor& first = group.first.author;
-    return !begins_helm && first.agent == author.agent && first.SharesCommandWith(author) &&
-           change.is_time_known &&
-           change.time <=
-               group.last_time + (group.helm_record.empty() ? kMaxPauseInCommand : kMaxPauseInHelm);
-  };
-  if (last == nullptr || !continues(**last))
-    last = groups_.Put(who, std::make_shared<ChangeGroup>(ChangeGroup{options_, change}));
-  ChangeGroup& group = **last;
-  if (begins_helm || group.helm_record == change.key)
-    group.helm_record = begins_helm ? change.key : "";
-  group.last_revision = change.revision;
-  group.last_time = change.time;
-  group.has_edits |= change.kind == ChangeKind::kEdited && !begins_helm;
-  row.group = *last;
+  return found == rows_.end() ? nullptr : &found->second;
+}
+
+void HistoryRows::ForgetLastChange(const std::string& key) {
+  cut_of_others_ -= static_cast<int64_t>(cut_keys_.erase(base::Hash64(key, 0)));
+  if (const auto last = row_of_key_.extract(key)) rows_.erase(last.mapped());
 }
 
 // False: the selection leaves out the cause.
 bool HistoryRows::FoldIntoCause(const ObjectChange& change) {
-  constexpr size_t kMaxListedConsequences = 1000;
-  const auto found = rows_.find(change.cause->id);
-  if (found == rows_.end()) return selection_.MatchesKey(change.cause->key);  // then it was cut
-  HistoryRow& row = found->second;
-  ++row.consequence_counts[{change.kind,
-                            selection_.keys.Parse(change.key).value_or(ObjectKey()).Type()}];
-  if (row.consequences.size() < kMaxListedConsequences) row.consequences.push_back(change);
+  HistoryRow* const row = RowOf(change.cause->id);
+  if (row == nullptr) return selection_.MatchesKey(change.cause->key);  // then it was cut
+  ++row->consequence_counts[{change.kind,
+                             selection_.keys.Parse(change.key).value_or(ObjectKey()).Type()}];
+  if (row->consequences.size() < kMaxListedInRow) row->consequences.push_back(change);
   return true;
 }
 
+// False: it is not a further deletion of a request that has a row.
+bool HistoryRows::FoldIntoRequest(const ObjectChange& change) {
+  if (!change.is_bulk_deletion || options_.unfolds || form_ == HistoryListing::Form::kVersions)
+    return false;
+  const auto row = rows_.find(bulk_row_);
+  if (row == rows_.end() || row->second.change.revision != change.revision) return false;
+  // The row now stands for several keys, so it stays when the first of them changes again.
+  row_of_key_.erase(row->second.change.key);
+  AddCompanion(change, row->second);
+  return true;
+}
+
+// The API server deletes a collection one object at a time, each in a revision of its own. Those
+// rows would push all others out of the listing, so beyond a few they become one.
+void HistoryRows::FoldSweep(const HistoryRow& newest) {
+  constexpr size_t kMaxRowsOfSweep = 20;
+  if (newest.change.id == bulk_row_) return;
+  const ObjectKey object = selection_.keys.Parse(newest.change.key).value_or(ObjectKey());
+  const std::string name =
+      StrCat(newest.group->first.id, " ", object.resource, " ", object.name_space);
+  std::vector<int64_t>* sweep = sweeps_.Find(name);
+  if (sweep == nullptr) sweep = sweeps_.Put(name, {});
+  std::erase_if(*sweep, [this](int64_t id) { return !rows_.contains(id); });
+  sweep->push_back(newest.change.id);
+  HistoryRow& first = rows_.at(sweep->front());
+  if (sweep->size() <= kMaxRowsOfSweep && first.companions.empty()) return;
+  for (size_t i = 1; i < sweep->size(); ++i) {
+    const auto folded = rows_.extract((*sweep)[i]);
+    AddCompanion(folded.mapped().change, first);
+    for (const auto& [what, count] : folded.mapped().consequence_counts)
+      first.consequence_counts[what] += count;
+    AppendListed(folded.mapped().consequences, first.consequences);
+  }
+  sweep->resize(1);
+}
+
+void HistoryRows::AddCompanion(const ChangeHeader& change, HistoryRow& row) {
+  const std::optional<ObjectKey> object = selection_.keys.Parse(change.key);
+  ++row.companion_counts[object ? object->Type() : ""];
+  if (row.companions.size() < kMaxListedInRow) row.companions.push_back(change);
+  if (object) row_of_companion_.Put(StrCat(change.id), row.change.id);
+}
+
 void HistoryRows::DropOne() {
+  constexpr size_t kMaxCutKeys = 1'000'000;  // beyond them, the note on cut rows may be needless
   if (rows_of_components_.empty()) {
-    row_of_key_.erase(rows_.begin()->second.change.key);
+    const std::string& key = rows_.begin()->second.change.key;
+    const auto own = row_of_key_.find(key);
+    if (own != row_of_key_.end() && own->second == rows_.begin()->first) {
+      row_of_key_.erase(own);
+      if (cut_keys_.size() < kMaxCutKeys) cut_keys_.insert(base::Hash64(key, 0));
+    }
     rows_.erase(rows_.begin());
     ++cut_of_others_;
     return;
@@ -108,7 +154,7 @@ void HistoryRows::DropOne() {
 
 void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const {
   if (!change.after) return;
-  const bool of_versions = form_ == History::Form::kVersions;
+  const bool of_versions = form_ == HistoryListing::Form::kVersions;
   if (selection_.names_keys() || !selection_.keys.Parse(change.key)) {
     if (options_.shows_values ||
         (of_versions && !IsConfidentialPair(change.key, *change.after, selection_.keys)))
@@ -137,14 +183,14 @@ void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const 
     row.field_manager = ManagerOfChange(before, after);
 }
 
-History HistoryRows::Take() {
-  History history{.form = form_, .is_cut = cut_of_components_ + cut_of_others_ > 0};
+HistoryListing HistoryRows::Take() {
+  HistoryListing history{.form = form_, .is_cut = cut_of_components_ + cut_of_others_ > 0};
   for (auto& [id, row] : rows_) history.rows.push_back(std::move(row));
   if (cut_of_others_ > 0) {
     history.notes.push_back(
-        form_ == History::Form::kVersions
+        form_ == HistoryListing::Form::kVersions
             ? "The earlier versions need a higher --limit."
-            : StrCat(form_ == History::Form::kChanges ? StrCat(cut_of_others_) : "The",
+            : StrCat(form_ == HistoryListing::Form::kChanges ? StrCat(cut_of_others_) : "The",
                      " earlier rows need a higher --limit."));
   }
   if (cut_of_components_ > 0)

@@ -6,6 +6,8 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <unordered_set>
+#include <vector>
 
 #include "server/undo/history/history.h"
 #include "server/undo/history/recent_map.h"
@@ -14,29 +16,47 @@ namespace pintle::server::undo {
 
 class HistoryRows {
  public:
-  HistoryRows(History::Form form, const Selection& selection, const ObjectDecoder& decoder,
-              const HistoryOptions& options)
-      : form_(form), selection_(selection), decoder_(decoder), options_(options) {}
+  HistoryRows(HistoryListing::Form form, const ChangeSelection& selection,
+              const ObjectDecoder& decoder, const HistoryOptions& options)
+      : form_(form),
+        selection_(selection),
+        decoder_(decoder),
+        options_(options),
+        groups_(selection.keys, options.advised_flags) {}
 
   // In order.
   void Add(const ObjectChange& change);
+  // For a change that the selection leaves out. It may still show what a listed one is part of.
+  void AddUnlisted(const ObjectChange& change);
   bool empty() const { return rows_.empty(); }
   // With a note if rows were cut.
-  History Take();
+  HistoryListing Take();
 
  private:
+  // The row that shows the change with this ID, or has it folded in. Null: there is none.
+  HistoryRow* RowOf(int64_t change_id);
+  void ForgetLastChange(const std::string& key);
   bool FoldIntoCause(const ObjectChange& change);
+  bool FoldIntoRequest(const ObjectChange& change);
+  void FoldSweep(const HistoryRow& newest);
+  void AddCompanion(const ChangeHeader& change, HistoryRow& row);
   void DropOne();
-  void AddToGroup(HistoryRow& row);
   void AddDetails(const ObjectChange& change, HistoryRow& row) const;
 
-  const History::Form form_;
-  const Selection& selection_;
+  const HistoryListing::Form form_;
+  const ChangeSelection& selection_;
   const ObjectDecoder& decoder_;
   const HistoryOptions& options_;
-  std::map<int64_t, HistoryRow> rows_;              // by the change's ID
-  std::map<std::string, int64_t> row_of_key_;       // for kLastChanges
-  RecentMap<std::shared_ptr<ChangeGroup>> groups_;  // each author's last
+  CommandGroups groups_;
+  std::map<int64_t, HistoryRow> rows_;   // by the change's ID
+  RecentMap<int64_t> row_of_companion_;  // likewise
+  // The newest row of a request that deletes several keys.
+  int64_t bulk_row_ = 0;
+  // The rows of each sweep: one command's deletions of one type in one namespace.
+  RecentMap<std::vector<int64_t>> sweeps_;
+  // For kLastChanges: the row of each key that has its own, and hashes of the keys that were cut.
+  std::map<std::string, int64_t> row_of_key_;
+  std::unordered_set<uint64_t> cut_keys_;
   // They are cut first, or a CronJob would push out what people did.
   std::deque<int64_t> rows_of_components_;
   int64_t cut_of_components_ = 0;

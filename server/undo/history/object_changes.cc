@@ -40,7 +40,11 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
   change.author = ChangeAuthor(write.author);
   change.kind = ChangeKind::kDeleted;
   if (before != nullptr) change.before = before->value;
-  if (write.id.tombstone) return change;
+  if (write.id.tombstone) {
+    // The deletions that stand for the keys that vanished in a gap count from INT32_MAX.
+    change.is_bulk_deletion = write.id.revision.sub > 0 && write.id.revision.sub < INT32_MAX;
+    return change;
+  }
   change.kind = write.pair.version == 1 ? ChangeKind::kCreated : ChangeKind::kEdited;
   change.after = write.pair.value;
   return change;
@@ -48,7 +52,7 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
 
 class ObjectChangeReader {
  public:
-  ObjectChangeReader(const Selection& selection, const ObjectDecoder& decoder,
+  ObjectChangeReader(const ChangeSelection& selection, const ObjectDecoder& decoder,
                      const ChangeReading& reading)
       : selection_(selection), decoder_(decoder), reading_(reading), causes_(selection) {}
 
@@ -100,6 +104,14 @@ class ObjectChangeReader {
     return std::nullopt;
   }
 
+  bool MayBeThroughKubeApiserver(const ObjectChange& change) const {
+    if (change.is_bulk_deletion) return false;
+    if (!selection_.keys.is_default()) return true;
+    const std::optional<std::string>& stored = change.after ? change.after : change.before;
+    return change.author.source == ChangeAuthor::Source::kEtcdApi &&
+           (!stored || decoder_.MayBeFromKubeApiserver(change.key, *stored));
+  }
+
   void ExplainObject(const ObjectKey& object, ObjectChange& change) {
     ObjectFacts* const known = change.before ? last_facts_.Find(change.key) : nullptr;
     const std::optional<ObjectFacts> before =
@@ -114,8 +126,9 @@ class ObjectChangeReader {
     change.is_terminating = after && after->is_terminating;
     if (change.is_terminating && !was_terminating) change.kind = ChangeKind::kDeleted;
     if (!change.after && was_terminating) change.kind = ChangeKind::kRemoved;
-    if (!selection_.keys.is_default() ||
-        MayBeFromKubeApiserver(change.after.value_or(change.before.value_or("k8s"))))
+    if (before) change.helm_status_before = before->helm_status;
+    if (after) change.helm_status = after->helm_status;
+    if (MayBeThroughKubeApiserver(change))
       change.author.NoteForeignObject(!selection_.keys.is_default());
 
     change.is_noise = IsNoiseByKey(object);
@@ -129,7 +142,7 @@ class ObjectChangeReader {
       causes_.Link({change, object, before ? *before : facts, facts});
   }
 
-  const Selection& selection_;
+  const ChangeSelection& selection_;
   const ObjectDecoder& decoder_;
   const ChangeReading& reading_;
   CauseFinder causes_;
@@ -138,7 +151,7 @@ class ObjectChangeReader {
   int64_t last_id_ = 0;
 };
 
-std::vector<std::string> NotesOnWindow(const Past& past, const Selection& selection,
+std::vector<std::string> NotesOnWindow(const Past& past, const ChangeSelection& selection,
                                        const archive::Extent& extent, bool reaches_end) {
   std::vector<std::string> notes = NotesOnMissingChanges(extent);
   if (!extent.earlier.ok())
@@ -159,7 +172,7 @@ std::vector<std::string> NotesOnWindow(const Past& past, const Selection& select
 
 }  // namespace
 
-absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& selection) {
+absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const ChangeSelection& selection) {
   archive::ChangeQuery query{
       .keys = [&selection](std::string_view key) { return selection.MatchesKey(key); }};
   const archive::When since = selection.since.value_or(archive::When());
@@ -174,7 +187,8 @@ absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& 
   return query;
 }
 
-absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past, const Selection& selection) {
+absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past,
+                                                 const ChangeSelection& selection) {
   PINTLE_ASSIGN_OR_RETURN(archive::ChangeQuery query, QueryOf(past, selection));
   const archive::ChangeQuery search{[](std::string_view) { return false; }, query.after,
                                     query.through, selection.command};
@@ -213,21 +227,32 @@ std::vector<std::string> NotesOnMissingChanges(const archive::Extent& extent) {
   return notes;
 }
 
-absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection& selection,
+absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const ChangeSelection& selection,
                                               const ObjectDecoder& decoder,
                                               const ChangeReading& reading,
                                               const VisitObjectChange& visit) {
   PINTLE_ASSIGN_OR_RETURN(archive::ChangeQuery query, QueryOf(past, selection));
   ObjectChangeReader reader(selection, decoder, reading);
   query.keys = [&reader](std::string_view key) { return reader.Wants(key); };
+  // Only the next change shows that a deletion is the first of several in its request, so each is
+  // explained one step late.
+  std::optional<ObjectChange> held;
+  const auto pass_on = [&] {
+    return held && reader.Explain(*held) ? visit(*held) : absl::OkStatus();
+  };
   const auto explain = [&](const archive::Change& write, const kv::KeyValue* before = nullptr) {
     ObjectChange change = UndecodedChange(write, before);
-    return reader.Explain(change) ? visit(change) : absl::OkStatus();
+    if (held && !held->after && held->revision == change.revision)
+      held->is_bulk_deletion |= change.is_bulk_deletion;
+    absl::Status visited = pass_on();
+    held = std::move(change);
+    return visited;
   };
   const auto always = [](const archive::Change&) { return true; };
   PINTLE_ASSIGN_OR_RETURN(const archive::Extent extent,
                           reading.needs_before ? past.changes().ReadEdits(query, always, explain)
                                                : past.changes().ReadChanges(query, explain));
+  PINTLE_RETURN_IF_ERROR(pass_on());
   return ChangesRead{.has_gap = !extent.gaps.empty() || !extent.rest.ok(),
                      .notes = NotesOnWindow(past, selection, extent, query.through == INT64_MAX),
                      .other_prefixes = reader.other_prefixes()};

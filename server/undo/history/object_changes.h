@@ -15,9 +15,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "server/undo/history/change_selection.h"
 #include "server/undo/history/object_decoder.h"
 #include "server/undo/history/past.h"
-#include "server/undo/history/selection.h"
 
 namespace pintle::server::undo {
 
@@ -45,8 +45,12 @@ struct ObjectChange : ChangeHeader {
   std::string uid;                    // empty: a plain key, or not decoded
   absl::Status problem;  // a version cannot be decoded, so `kind` follows from the key alone
   bool is_noise = false;
-  bool is_routine = false;      // of a dependent, with no cause and by no known person
-  bool is_terminating = false;  // `after` has a deletionTimestamp
+  bool is_routine = false;        // of a dependent, with no cause and by no known person
+  bool is_terminating = false;    // `after` has a deletionTimestamp
+  bool is_bulk_deletion = false;  // its request has deleted other keys too
+  // Of the record of a Helm release. Empty: that version is absent or unreadable.
+  std::string helm_status_before;
+  std::string helm_status;
 
   // The first change of the chain that led to this one. Null: it is no consequence.
   std::shared_ptr<const ChangeHeader> cause;
@@ -76,15 +80,16 @@ struct ChangesRead {
 // Visits in the order of revisions, also changes that are not selected. With a namespace in the
 // selection, those in other namespaces may be left out.
 using VisitObjectChange = std::function<absl::Status(const ObjectChange&)>;
-absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection& selection,
+absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const ChangeSelection& selection,
                                               const ObjectDecoder& decoder,
                                               const ChangeReading& reading,
                                               const VisitObjectChange& visit);
 
 // The selection's own keys and window. It refers to `selection`.
-absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& selection);
+absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const ChangeSelection& selection);
 // The same, from the first to the last write of the selection's command.
-absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past, const Selection& selection);
+absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past,
+                                                 const ChangeSelection& selection);
 std::vector<std::string> NotesOnMissingChanges(const archive::Extent& extent);
 // The keys of the newest state and some deleted ones, in any order and repeatedly.
 absl::Status VisitRecentKeys(const Past& past, const std::function<void(std::string_view)>& visit);

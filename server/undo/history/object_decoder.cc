@@ -1,6 +1,7 @@
 #include "server/undo/history/object_decoder.h"
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -8,11 +9,20 @@
 #include "base/advice.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "object/model/document/json_write.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::undo {
+namespace {
+
+// It writes protobuf, or JSON with a line feed.
+bool HasKubeApiserverEncoding(std::string_view plaintext) {
+  return plaintext.starts_with("k8s") || plaintext.ends_with('\n');
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> ObjectDecoder::Plaintext(const std::string& key,
                                                      std::string value) const {
@@ -38,16 +48,20 @@ absl::StatusOr<std::string> ObjectDecoder::Plaintext(const std::string& key,
 absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& key,
                                                              std::string value) const {
   PINTLE_ASSIGN_OR_RETURN(const std::string plaintext, Plaintext(key, std::move(value)));
-  const absl::StatusOr<kube::DecodedValue> decoded = kube::DecodeValue(plaintext);
+  const absl::StatusOr<kube::DecodedValue> decoded =
+      kube::DecodeValue(plaintext, kube::Parsing::kLazy);
   if (!decoded.ok())
     return absl::DataLossError(
         absl::StrCat(key, " cannot be decoded: ", decoded.status().message()));
   // The API server's document is a type of its own.
-  const std::string text =
-      decoded->object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-  nlohmann::json object = base::ParseJson(text);
+  nlohmann::json object = base::ParseJson(model::Dump(decoded->object));
   if (!object.is_object()) return absl::DataLossError(key + " is nested too deeply");
-  return Decoded{std::move(object), decoded->lost_field};
+  return Decoded{std::move(object), decoded->lost_field, HasKubeApiserverEncoding(plaintext)};
+}
+
+bool ObjectDecoder::MayBeFromKubeApiserver(const std::string& key, const std::string& value) const {
+  const absl::StatusOr<std::string> plaintext = Plaintext(key, value);
+  return !plaintext.ok() || HasKubeApiserverEncoding(*plaintext);
 }
 
 }  // namespace pintle::server::undo

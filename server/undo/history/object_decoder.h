@@ -24,7 +24,8 @@ class ObjectDecoder {
 
   struct Decoded {
     nlohmann::json object;
-    std::string lost_field;  // of a newer release than Pintle's; empty: none
+    std::string lost_field;   // of a newer release than Pintle's; empty: none
+    bool is_foreign = false;  // kube-apiserver has written it
   };
   // `key` is as stored: the encryption authenticates it.
   // PERMISSION_DENIED: it is encrypted, and no key fits. DATA_LOSS: it is no object.
@@ -32,6 +33,8 @@ class ObjectDecoder {
 
   // Only decrypts it.
   absl::StatusOr<std::string> Plaintext(const std::string& key, std::string value) const;
+  // Also true if it cannot be decrypted.
+  bool MayBeFromKubeApiserver(const std::string& key, const std::string& value) const;
 
  private:
   ObjectKeys keys_;

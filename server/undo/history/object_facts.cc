@@ -11,6 +11,7 @@
 #include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/storage/stored_decoder.h"
+#include "server/undo/history/helm_record.h"
 
 namespace pintle::server::undo {
 namespace {
@@ -91,6 +92,7 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
                                                  "cronjob.kubernetes.io/instantiate"}) == "manual",
       .has_node = !kube::StringAt(content, {"spec", "nodeName"}).empty(),
       .lists_endpoints = ListsEndpoints(object, content)};
+  if (HelmRecord::Of(object)) facts.helm_status = kube::StringAt(metadata, {"labels", "status"});
   for (const kube::Json& owner : kube::At(metadata, {"ownerReferences"}))
     facts.owners.push_back(kube::StringAt(owner, {"uid"}));
   for (const kube::Json& finalizer : kube::At(metadata, {"finalizers"}))

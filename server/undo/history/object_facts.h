@@ -23,6 +23,7 @@ struct ObjectFacts {
   bool is_manual_job = false;  // kubectl create job --from
   bool has_node = false;
   bool lists_endpoints = false;  // Endpoints or an EndpointSlice that a controller maintains
+  std::string helm_status{};     // of the record of a Helm release
 };
 
 // Errors: those of `decoder`.

@@ -16,8 +16,8 @@ const model::Resource* BuiltInStoredAt(std::string_view resource) {
   static const auto* const kResources = [] {
     auto* made = new std::map<std::string, const model::Resource*, std::less<>>;
     for (const model::Resource& each : model::AllResources()) {
-      if (each.storage_prefix.starts_with(kObjectsPrefix))
-        made->try_emplace(each.storage_prefix.substr(kObjectsPrefix.size()), &each);
+      if (each.storage_prefix.starts_with(kDefaultKeyRoot))
+        made->try_emplace(each.storage_prefix.substr(kDefaultKeyRoot.size()), &each);
     }
     return made;
   }();
@@ -27,17 +27,9 @@ const model::Resource* BuiltInStoredAt(std::string_view resource) {
 
 // `path`: a key without the cluster's prefix.
 std::optional<ObjectKey> ParseKeyPath(std::string_view path) {
-  size_t end = path.find('/');
-  const std::string_view first = path.substr(0, end);
-  if (end != std::string_view::npos && (first == "services" || Contains(first, ".")))
-    end = path.find('/', end + 1);
-  if (end == std::string_view::npos) return std::nullopt;
-  ObjectKey key{.resource = path.substr(0, end), .name = path.substr(end + 1)};
-  if (const size_t slash = key.name.find('/'); slash != std::string_view::npos) {
-    key.name_space = key.name.substr(0, slash);
-    key.name.remove_prefix(slash + 1);
-  }
-  if (key.name.empty() || Contains(key.name, "/")) return std::nullopt;
+  const std::optional<StorageKey> parsed = ParseStorageKey("", path);
+  if (!parsed || parsed->name.empty()) return std::nullopt;
+  const ObjectKey key{parsed->resource, parsed->name_space, parsed->name};
   const model::Resource* const built_in = BuiltInStoredAt(key.resource);
   if (built_in != nullptr && built_in->namespaced == key.name_space.empty()) return std::nullopt;
   return key;
@@ -48,29 +40,16 @@ bool IsBuiltInKeyPath(std::string_view path) {
   return key && BuiltInStoredAt(key->resource) != nullptr;
 }
 
-bool IsServerRecordPath(std::string_view path) {
-  const std::string_view first = path.substr(0, path.find('/'));
-  return first == "masterleases" || first == "peerserverleases" || first == "ranges" ||
-         first == "pintle";
-}
-
 }  // namespace
 
 std::string ObjectKey::CrdName() const {
-  const size_t slash = resource.find('/');
-  if (slash == std::string_view::npos || BuiltInStoredAt(resource) != nullptr) return "";
-  return StrCat(resource.substr(slash + 1), ".", resource.substr(0, slash));
+  if (!Contains(resource, "/") || BuiltInStoredAt(resource) != nullptr) return "";
+  return StorageKey{.resource = resource}.QualifiedResource();
 }
 
 std::string ObjectKey::Type() const {
   if (const model::Resource* const built_in = BuiltInStoredAt(resource)) return built_in->kind;
   return Contains(resource, "/") ? CrdName() : std::string(resource);
-}
-
-ObjectKeys::ObjectKeys(std::string_view etcd_prefix) : prefix_("/") {
-  for (const char each : StrCat(etcd_prefix, "/")) {
-    if (each != '/' || prefix_.back() != '/') prefix_ += each;
-  }
 }
 
 std::optional<ObjectKey> ObjectKeys::Parse(std::string_view key) const {
@@ -85,17 +64,16 @@ std::optional<ObjectKey> ObjectKeys::Parse(std::string_view key) const {
 }
 
 std::string ObjectKeys::KeyOf(const ObjectKey& object) const {
-  return StrCat(prefix_, object.resource, "/", object.name_space,
-                object.name_space.empty() ? "" : "/", object.name);
+  return StorageKey{prefix_, object.resource, object.name_space, object.name}.Join();
 }
 
 bool ObjectKeys::IsServerRecord(std::string_view key) const {
-  return key == "compact_rev_key" ||
+  return key == kCompactRevKey ||
          (key.starts_with(prefix_) && IsServerRecordPath(key.substr(prefix_.size())));
 }
 
 std::string ObjectKeys::UnderDefaultPrefix(std::string_view key) const {
-  return StrCat(kObjectsPrefix, key.substr(std::min(key.size(), prefix_.size())));
+  return StrCat(kDefaultKeyRoot, key.substr(std::min(key.size(), prefix_.size())));
 }
 
 std::string_view EtcdPrefixOf(std::string_view key, std::optional<std::string_view> value) {

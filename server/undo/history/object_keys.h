@@ -5,13 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "object/storage_key.h"
+
 namespace pintle::server::undo {
 
-inline constexpr std::string_view kObjectsPrefix = "/registry/";
 inline constexpr std::string_view kNamespaceResource = "namespaces";
 inline constexpr std::string_view kCrdResource = "apiextensions.k8s.io/customresourcedefinitions";
 
-// Views of a key.
+// Views of a key, with what the built-in kinds tell about it.
 struct ObjectKey {
   std::string_view resource;    // as in keys: "pods", "services/specs", "example.com/sites"
   std::string_view name_space;  // empty: cluster-scoped
@@ -27,11 +28,11 @@ class ObjectKeys {
  public:
   ObjectKeys() = default;
   // As kube-apiserver takes it: the slashes at both ends are optional.
-  explicit ObjectKeys(std::string_view etcd_prefix);
+  explicit ObjectKeys(std::string_view etcd_prefix) : prefix_(KeyRootOf(etcd_prefix)) {}
 
   // With a slash at both ends.
   const std::string& prefix() const { return prefix_; }
-  bool is_default() const { return prefix_ == kObjectsPrefix; }
+  bool is_default() const { return prefix_ == kDefaultKeyRoot; }
 
   // nullopt: a plain key, a record of the API server, or another cluster's object.
   std::optional<ObjectKey> Parse(std::string_view key) const;
@@ -43,7 +44,7 @@ class ObjectKeys {
   std::string UnderDefaultPrefix(std::string_view key) const;
 
  private:
-  std::string prefix_{kObjectsPrefix};
+  std::string prefix_{kDefaultKeyRoot};
 };
 
 // The --etcd-prefix of the API server that stored this pair; empty if it does not look like an

@@ -31,6 +31,8 @@ class Past {
 
   // "archive", "backup" or "store's history"
   virtual std::string name() const = 0;
+  // Only that records times and authors.
+  bool is_archive() const { return name() == "archive"; }
   // Its end may be long ago, and it knows nothing of later changes.
   bool is_backup() const { return name() == "backup"; }
   // Prints the moment's warning, if it has one. A Moment of a backup has only its revision.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
+#include "base/check.h"
 #include "object/model/kinds/resource.h"
 #include "server/activity/printable.h"
 
@@ -52,7 +53,7 @@ absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::str
   target.name_space_ = name_space.empty() && !target.name_.empty() ? "default" : name_space;
   const model::Resource* const built_in = FindBuiltInType(target.type_, target.group_);
   if (built_in != nullptr)
-    target.key_ = keys.KeyOf({built_in->storage_prefix.substr(kObjectsPrefix.size())});
+    target.key_ = keys.KeyOf({built_in->storage_prefix.substr(kDefaultKeyRoot.size())});
   const bool is_namespaced = built_in != nullptr ? built_in->namespaced : !name_space.empty();
   target.may_be_cluster_scoped_ = !is_namespaced;
   target.text_ = text;
@@ -70,8 +71,17 @@ Target Target::OfKey(std::string key, bool is_prefix) {
   return target;
 }
 
+Target Target::Between(std::string first, std::string end) const {
+  PINTLE_CHECK(is_prefix_, "objects depend on each other, so only plain keys are divided");
+  Target part = *this;
+  part.first_ = std::move(first);
+  part.end_ = std::move(end);
+  return part;
+}
+
 bool Target::Matches(std::string_view key) const {
-  if (!is_objects()) return is_prefix_ ? key.starts_with(key_) : key == key_;
+  if (is_prefix_) return key >= first_ && (end_.empty() || key < end_) && key.starts_with(key_);
+  if (!is_objects()) return key == key_;
   if (!key.starts_with(key_) || !key.ends_with(name_)) return false;
   const std::optional<ObjectKey> object = keys_.Parse(key);
   return object && (!key_.empty() || MatchesCustomType(object->resource)) &&

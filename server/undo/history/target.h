@@ -15,6 +15,8 @@ class Target {
   static absl::StatusOr<Target> OfObjects(const std::string& text, const std::string& name_space,
                                           const ObjectKeys& keys = {});
   static Target OfKey(std::string key, bool is_prefix);
+  // For a prefix: only its keys in [first, end). An empty `end` is no bound.
+  Target Between(std::string first, std::string end) const;
 
   bool Matches(std::string_view key) const;
   bool is_objects() const { return !type_.empty(); }
@@ -36,6 +38,8 @@ class Target {
   std::string text_;
   std::string key_;
   bool is_prefix_ = false;
+  std::string first_;
+  std::string end_;
   bool may_be_cluster_scoped_ = false;
   std::string type_;
   std::string group_;

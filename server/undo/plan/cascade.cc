@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/undo/history/object_facts.h"
@@ -98,19 +99,6 @@ class DependentsReader {
 
 }  // namespace
 
-std::vector<std::string> ContainersOf(const ObjectKeys& keys, std::string_view key) {
-  std::vector<std::string> containers;
-  const std::optional<ObjectKey> object = keys.Parse(key);
-  if (!object) return containers;
-  if (!object->name_space.empty())
-    containers.push_back(keys.KeyOf({kNamespaceResource, "", object->name_space}));
-  if (const std::string crd = object->CrdName(); !crd.empty())
-    containers.push_back(keys.KeyOf({kCrdResource, "", crd}));
-  if (object->resource == "services/endpoints")
-    containers.push_back(keys.KeyOf({"services/specs", object->name_space, object->name}));
-  return containers;
-}
-
 absl::StatusOr<Dependents> ReadDependents(const std::vector<const Life*>& roots,
                                           const ObjectKeys& keys, const ObjectDecoder& decoder,
                                           const ReadValues& read) {
@@ -120,69 +108,35 @@ absl::StatusOr<Dependents> ReadDependents(const std::vector<const Life*>& roots,
   return reader.Run(read);
 }
 
-Cascade::Cascade(const Lives& lives, const ObjectKeys& keys) : lives_(lives), keys_(keys) {
-  std::vector<const Life*> all;
-  std::multimap<int64_t, const Life*> deletions;
+Cascade::Cascade(const Lives& lives, const ObjectKeys& keys) : graph_(keys) {
   for (const auto& [key, of_key] : lives.by_key()) {
     for (const Life& life : of_key) {
-      all.push_back(&life);
-      by_uid_[Str(life.last->outline(), "metadata.uid")] = &life;
-      if (life.deletion) deletions.emplace(life.deletion->revision, &life);
-      if (life.deletion && life.uninstalled != 0) uninstalls_[life.last->release].push_back(&life);
+      Node& node = nodes_[&life];
+      node.life = &life;
+      node.key = key;
+      node.uid = Str(life.last->outline(), "metadata.uid");
+      for (const nlohmann::json& owner : Array(life.last->outline(), "metadata.ownerReferences"))
+        node.owners.emplace_back(Str(owner, "uid"));
+      node.release = life.last->release;
+      if (life.creation) node.created = life.creation->revision;
+      node.removed = life.removed;
+      if (life.deletion) node.deletion = {life.deletion->revision, life.deletion->author};
+      node.uninstalled = life.uninstalled;
+      graph_.Add(node);
     }
   }
-  std::map<const Life*, std::vector<const Life*>> children;
-  for (const Life* life : all) {
-    for (const Life* parent : ParentsOf(*life, /*with_releases=*/true))
-      children[parent].push_back(life);
+  for (auto& [life, node] : nodes_) node.fate = graph_.FateOf(node);
+  for (const auto& [life, node] : nodes_) {
+    PINTLE_CHECK(node.fate.taken_by == nullptr || node.fate.origin->deletion,
+                 "only a deletion takes an object along");
   }
-  // The earliest deletion that reaches an object has sealed its fate.
-  for (const auto& [revision, root] : deletions) {
-    if (!fates_.emplace(root, Fate{nullptr, root}).second) continue;
-    for (std::vector<const Life*> rest = {root}; !rest.empty();) {
-      const Life* const parent = rest.back();
-      rest.pop_back();
-      for (const Life* child : children[parent]) {
-        if (fates_.emplace(child, Fate{parent, root}).second) rest.push_back(child);
-      }
-    }
-  }
-}
-
-const Life* Cascade::OfUid(std::string_view uid) const {
-  const auto found = by_uid_.find(uid);
-  return uid.empty() || found == by_uid_.end() ? nullptr : found->second;
-}
-
-std::vector<const Life*> Cascade::ParentsOf(const Life& life, bool with_releases) const {
-  std::vector<const Life*> parents;
-  for (const nlohmann::json& reference : Array(life.last->outline(), "metadata.ownerReferences")) {
-    if (const Life* const owner = OfUid(Str(reference, "uid"))) parents.push_back(owner);
-  }
-  const int64_t born = life.creation ? life.creation->revision : 0;
-  for (const std::string& key : ContainersOf(keys_, life.key)) {
-    const std::vector<Life>& containers = lives_.Of(key);
-    const auto found = std::ranges::lower_bound(containers, born, {}, &Life::removed);
-    if (found != containers.end()) parents.push_back(&*found);
-  }
-  if (!with_releases || !life.deletion || !uninstalls_.contains(life.last->release)) return parents;
-  for (const Life* record : uninstalls_.at(life.last->release)) {
-    const int64_t revision = life.deletion->revision;
-    if (record->deletion->revision < revision && revision <= record->uninstalled &&
-        record->deletion->author.SharesCommandWith(life.deletion->author))
-      parents.push_back(record);
-  }
-  return parents;
 }
 
 std::vector<const Life*> Cascade::Ancestry(const Life& life, bool with_releases) const {
-  std::vector<const Life*> found = {&life};
-  for (size_t next = 0; next < found.size();) {
-    for (const Life* parent : ParentsOf(*found[next++], with_releases)) {
-      if (std::ranges::count(found, parent) == 0) found.push_back(parent);
-    }
-  }
-  return found;
+  std::vector<const Life*> lives;
+  for (const DependencyNode* const node : graph_.Ancestry(nodes_.at(&life), with_releases))
+    lives.push_back(LifeOf(node));
+  return lives;
 }
 
 }  // namespace pintle::server::undo

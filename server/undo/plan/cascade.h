@@ -1,5 +1,4 @@
-// What an object is deleted with: its owners, its namespace, its CRD, its Helm release, and for
-// Endpoints, the Service.
+// Cascade: the DependencyGraph of the lives that an undo has read, and the search for more of them.
 #pragma once
 
 #include <cstdint>
@@ -10,13 +9,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/undo/history/dependency_graph.h"
 #include "server/undo/history/object_keys.h"
 #include "server/undo/plan/lives.h"
 
 namespace pintle::server::undo {
-
-// Those of the above that the key tells.
-std::vector<std::string> ContainersOf(const ObjectKeys& keys, std::string_view key);
 
 struct Dependents {
   archive::Values values;
@@ -28,36 +25,32 @@ absl::StatusOr<Dependents> ReadDependents(const std::vector<const Life*>& roots,
                                           const ObjectKeys& keys, const ObjectDecoder& decoder,
                                           const ReadValues& read);
 
-// Which deletion took which object along, also if controllers have yet to delete it, or a person
-// deleted it for them. It follows from the order of revisions alone. `lives` must not change.
+// `lives` must not change while this exists.
 class Cascade {
  public:
   Cascade(const Lives& lives, const ObjectKeys& keys);
 
-  const Life* OfUid(std::string_view uid) const;
+  // Null: there is none.
+  const Life* OfUid(std::string_view uid) const { return LifeOf(graph_.OfUid(uid)); }
   // The life, and all that it depends on.
   std::vector<const Life*> Ancestry(const Life& life, bool with_releases) const;
   // Null: none has taken it along.
-  const Life* TakenBy(const Life& life) const { return FateOf(life).taken_by; }
+  const Life* TakenBy(const Life& life) const { return LifeOf(nodes_.at(&life).fate.taken_by); }
   // The one that was deleted for its own sake, or else the life itself.
-  const Life& Origin(const Life& life) const { return *FateOf(life).origin; }
+  const Life& Origin(const Life& life) const { return *LifeOf(nodes_.at(&life).fate.origin); }
 
  private:
-  struct Fate {
-    const Life* taken_by;
-    const Life* origin;
+  struct Node : DependencyNode {
+    const Life* life = nullptr;
+    DependencyGraph::Fate fate{};
   };
 
-  Fate FateOf(const Life& life) const {
-    return fates_.contains(&life) ? fates_.at(&life) : Fate{nullptr, &life};
+  static const Life* LifeOf(const DependencyNode* node) {
+    return node == nullptr ? nullptr : static_cast<const Node*>(node)->life;
   }
-  std::vector<const Life*> ParentsOf(const Life& life, bool with_releases) const;
 
-  const Lives& lives_;
-  const ObjectKeys& keys_;
-  std::map<std::string_view, const Life*> by_uid_;
-  std::map<std::string_view, std::vector<const Life*>> uninstalls_;  // the records, by release
-  std::map<const Life*, Fate> fates_;
+  std::map<const Life*, Node> nodes_;
+  DependencyGraph graph_;
 };
 
 }  // namespace pintle::server::undo

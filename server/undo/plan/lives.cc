@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
@@ -45,13 +46,14 @@ VersionPtr LifeVersion::Of(const kv::KeyValue& pair, const ObjectDecoder* decode
                       .mod_revision = pair.mod_revision,
                       .lease = pair.lease};
   if (decoder == nullptr) return version.With({{"value", pair.value}});
-  version.is_foreign = MayBeFromKubeApiserver(pair.value);
   absl::StatusOr<ObjectDecoder::Decoded> decoded = decoder->Decode(pair.key, pair.value);
   if (decoded.ok()) {
     version.lost_field = decoded->lost_field;
+    version.is_foreign = decoded->is_foreign;
     return version.With(decoded->object);
   }
   version.problem = decoded.status();
+  version.is_foreign = decoder->MayBeFromKubeApiserver(pair.key, pair.value);
   version.content = base::Hash64(pair.value, 0);
   return std::make_shared<const LifeVersion>(std::move(version));
 }
@@ -97,6 +99,7 @@ absl::Status Lives::Follow(archive::KeySet keys) {
 
 void Lives::Observe(const std::string& key, const nlohmann::json& live, const Life::Write& write) {
   Life& life = by_key_.at(key).front();
+  PINTLE_CHECK(!selector_.has_later_changes, "recorded changes are never replaced by a guess");
   const VersionPtr version = live.is_null() ? nullptr : life.last->With(live);
   if (version == nullptr || version->is_being_deleted) {
     life.deletion = write;
@@ -111,6 +114,18 @@ const std::vector<Life>& Lives::Of(std::string_view key) const {
   return found == by_key_.end() ? none_ : found->second;
 }
 
+// `version`: the one that the change has written, or deleted.
+Life::Write Lives::WriteOf(const archive::Change& change, const LifeVersion& version) const {
+  Life::Write write{change.id.revision.main, ChangeAuthor(change.author)};
+  const bool has_other_prefix = decoder_ != nullptr && !selector_.selection.keys.is_default();
+  const bool is_bulk = change.id.tombstone &&
+                       (change.id.revision.sub > 0 || bulk_deletions_.contains(write.revision));
+  if ((has_other_prefix || version.is_foreign) && !is_bulk)
+    write.author.NoteForeignObject(has_other_prefix);
+  write.is_selected = selector_.Selects(write.revision, write.author);
+  return write;
+}
+
 void Lives::Add(const archive::Change& change) {
   const std::string key(change.pair.key);
   Life* const life =
@@ -118,11 +133,7 @@ void Lives::Add(const archive::Change& change) {
   if (life == nullptr && change.id.tombstone) return;
   const VersionPtr version =
       change.id.tombstone ? nullptr : LifeVersion::Of(archive::CopyOf(change.pair), decoder_);
-  Life::Write write{change.id.revision.main, ChangeAuthor(change.author)};
-  const bool has_other_prefix = decoder_ != nullptr && !selector_.selection.keys.is_default();
-  if (has_other_prefix || (version == nullptr ? life->last : version)->is_foreign)
-    write.author.NoteForeignObject(has_other_prefix);
-  write.is_selected = selector_.Selects(write.revision, write.author);
+  Life::Write write = WriteOf(change, version == nullptr ? *life->last : *version);
   Life::Write deletion = write;
   if (selector_.deleter) deletion.is_selected = !selector_.selection.targets.front().is_single();
 
@@ -146,7 +157,9 @@ void Lives::Add(const archive::Change& change) {
     if (IsKind(version->outline(), "PersistentVolume") && life->last->problem.ok()) {
       // A volume can be saved while it is being deleted.
       nlohmann::json volume = life->last->object.Unpack();
-      Set(volume, kReclaimPolicy, At(version->object.Unpack(), kReclaimPolicy));
+      const nlohmann::json terminating = version->object.Unpack();
+      Set(volume, kReclaimPolicy, At(terminating, kReclaimPolicy));
+      life->final_phase = Str(terminating, "status.phase");
       life->last = life->last->With(volume);
     }
   } else {

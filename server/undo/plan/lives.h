@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -80,6 +81,7 @@ struct Life {
   int64_t removed = INT64_MAX;
   int64_t uninstalled = 0;  // of a Helm record: where the deletion of its release ends
   std::vector<FormerOwner> former_owners{};
+  std::string final_phase{};  // of a volume that was written during its deletion
 };
 
 class Lives {
@@ -93,6 +95,8 @@ class Lives {
   const Life& Begin(const kv::KeyValue& pair);
   // Reads the changes of these keys, once each. Pointers to their lives become invalid.
   absl::Status Follow(archive::KeySet keys);
+  // Before Follow: the request of this revision has deleted several keys.
+  void NoteBulkDeletion(int64_t revision) { bulk_deletions_.insert(revision); }
   // Where later changes are unknown: one of them has led to `live`, which is null if it is gone.
   void Observe(const std::string& key, const nlohmann::json& live, const Life::Write& write);
 
@@ -104,6 +108,7 @@ class Lives {
   const archive::Extent& extent() const { return extent_; }
 
  private:
+  Life::Write WriteOf(const archive::Change& change, const LifeVersion& version) const;
   void Add(const archive::Change& change);
   void AddEdit(Life::Write write, VersionPtr version, Life& life);
   const PackedObject& DefinitionOf(const std::string& key, int64_t revision);
@@ -116,6 +121,7 @@ class Lives {
   const std::vector<Life> none_;
   std::map<std::string, PackedObject> definitions_;
   archive::KeySet followed_;
+  std::set<int64_t> bulk_deletions_;
   archive::Extent extent_;
 };
 

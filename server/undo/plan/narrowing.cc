@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/undo/plan/object_rules.h"
@@ -15,7 +14,7 @@ namespace {
 
 // A name matches in every namespace, unlike a target's.
 struct UndoPattern {
-  UndoPattern(const std::string& text, const Selection& selection) {
+  UndoPattern(const std::string& text, const ChangeSelection& selection) {
     const size_t slash =
         selection.names_keys() ? text.size() : std::min(text.find('/'), text.size());
     suffix = text.substr(slash);
@@ -29,32 +28,6 @@ struct UndoPattern {
   std::string suffix;
 };
 
-absl::StatusOr<std::set<const Life*>> LivesMatching(const std::vector<std::string>& patterns,
-                                                    const Selection& selection,
-                                                    const Cascade& cascade,
-                                                    const std::vector<UndoChoice>& choices,
-                                                    std::vector<std::string>& warnings) {
-  std::set<const Life*> found;
-  for (const std::string& text : patterns) {
-    const UndoPattern pattern(text, selection);
-    const auto matches = [&](const Life* life) { return pattern.Matches(life->key); };
-    bool is_used = false;
-    for (const UndoChoice& choice : choices) {
-      if (std::ranges::none_of(cascade.Ancestry(*choice.life, /*with_releases=*/false), matches))
-        continue;
-      found.insert(choice.life);
-      is_used = true;
-    }
-    if (is_used) continue;
-    // Only a built-in type is surely no typo, and what a wrong plan creates starts at once.
-    std::string problem = StrCat(Quoted(text), " matches nothing in the plan");
-    if (selection.names_keys() || !pattern.suffix.empty() || pattern.type.key().empty())
-      return absl::NotFoundError(problem);
-    warnings.push_back(std::move(problem));
-  }
-  return found;
-}
-
 }  // namespace
 
 bool IsNamedByOnly(const UndoRequest& request, const std::string& key) {
@@ -63,16 +36,46 @@ bool IsNamedByOnly(const UndoRequest& request, const std::string& key) {
   });
 }
 
-absl::Status Narrow(const UndoRequest& request, const Cascade& cascade,
-                    std::vector<UndoChoice>& choices, std::vector<std::string>& warnings) {
-  const Selection& selection = request.selection;
-  PINTLE_ASSIGN_OR_RETURN(const auto only,
-                          LivesMatching(request.only, selection, cascade, choices, warnings));
-  PINTLE_ASSIGN_OR_RETURN(const auto excluded,
-                          LivesMatching(request.excluded, selection, cascade, choices, warnings));
-  if (!request.only.empty() && only.empty())
-    return absl::NotFoundError(
-        StrCat("--only ", object::Join(request.only, ","), " matches nothing in the plan"));
+std::set<const Life*> Narrowing::LivesMatching(const std::vector<std::string>& patterns,
+                                               const Cascade& cascade,
+                                               const std::vector<UndoChoice>& choices) {
+  std::set<const Life*> found;
+  for (const std::string& text : patterns) {
+    const UndoPattern pattern(text, request_.selection);
+    const auto matches = [&](const Life* life) { return pattern.Matches(life->key); };
+    for (const UndoChoice& choice : choices) {
+      if (std::ranges::none_of(cascade.Ancestry(*choice.life, /*with_releases=*/false), matches))
+        continue;
+      found.insert(choice.life);
+      matched_.insert(text);
+    }
+  }
+  return found;
+}
+
+absl::Status Narrowing::CheckAllMatched(std::vector<std::string>& warnings) const {
+  const auto has_matched = [this](const std::string& text) { return matched_.contains(text); };
+  for (const auto* const patterns : {&request_.only, &request_.excluded}) {
+    for (const std::string& text : *patterns) {
+      if (has_matched(text)) continue;
+      // Only a built-in type is surely no typo, and what a wrong plan creates starts at once.
+      const UndoPattern pattern(text, request_.selection);
+      std::string problem = StrCat(Quoted(text), " matches nothing in the plan");
+      if (request_.selection.names_keys() || !pattern.suffix.empty() || pattern.type.key().empty())
+        return absl::NotFoundError(problem);
+      warnings.push_back(std::move(problem));
+    }
+  }
+  if (request_.only.empty() || std::ranges::any_of(request_.only, has_matched))
+    return absl::OkStatus();
+  return absl::NotFoundError(
+      StrCat("--only ", object::Join(request_.only, ","), " matches nothing in the plan"));
+}
+
+void Narrowing::Apply(const Cascade& cascade, std::vector<UndoChoice>& choices) {
+  const ChangeSelection& selection = request_.selection;
+  const std::set<const Life*> only = LivesMatching(request_.only, cascade, choices);
+  const std::set<const Life*> excluded = LivesMatching(request_.excluded, cascade, choices);
   archive::KeySet needed;
   archive::KeySet namespaces = {""};
   for (const Life* life : only) {
@@ -87,9 +90,9 @@ absl::Status Narrow(const UndoRequest& request, const Cascade& cascade,
         needed.contains(life->key)
             ? life->deletion || (life->edits.empty() && !choice.is_unwanted)
             : choice.is_lost && IsGuard(object.Type()) && namespaces.contains(object.name_space);
-    return excluded.contains(life) || (!only.empty() && !only.contains(life) && !is_needed);
+    return excluded.contains(life) ||
+           (!request_.only.empty() && !only.contains(life) && !is_needed);
   });
-  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::undo

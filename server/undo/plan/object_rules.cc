@@ -289,8 +289,8 @@ nlohmann::json ForCreation(nlohmann::json object) {
   return object;
 }
 
-void CopyCustomStatus(const nlohmann::json& from, nlohmann::json& to) {
-  if (!IsBuiltInObject(from) && from.contains("status")) to["status"] = from["status"];
+nlohmann::json CustomStatusOf(const nlohmann::json& object) {
+  return IsBuiltInObject(object) ? nlohmann::json() : At(object, "status");
 }
 
 bool ReleaseClusterIps(nlohmann::json& service) {

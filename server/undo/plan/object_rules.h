@@ -58,9 +58,9 @@ bool IsUntouchedDefaultAccount(const nlohmann::json& object);
 
 // Without its identity, owners, status and whatever else was derived from its UID.
 nlohmann::json ForCreation(nlohmann::json object);
-// Of a custom resource only. The server ignores it if the CRD has the status subresource. Without
+// Null for a built-in kind. The server ignores it if the CRD has the status subresource. Without
 // that, it is data like any other, and may be all that keeps a finished task from running again.
-void CopyCustomStatus(const nlohmann::json& from, nlohmann::json& to);
+nlohmann::json CustomStatusOf(const nlohmann::json& object);
 // A Service without its cluster IPs, or without the node port that `error` names. False: it has
 // none.
 bool ReleaseClusterIps(nlohmann::json& service);

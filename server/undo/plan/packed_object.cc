@@ -1,17 +1,51 @@
 #include "server/undo/plan/packed_object.h"
 
+#include <optional>
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "object/dotted_path.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 
 namespace pintle::server::undo {
+namespace {
+
+constexpr const char* kOutlinedType[] = {"apiVersion", "kind"};
+constexpr const char* kOutlinedMetadata[] = {
+    "name", "namespace", "uid", "ownerReferences", "finalizers", "deletionTimestamp"};
+
+}  // namespace
 
 nlohmann::json OutlineOf(const nlohmann::json& object) {
   nlohmann::json outline;
-  for (const char* path :
-       {"apiVersion", "kind", "metadata.name", "metadata.namespace", "metadata.uid",
-        "metadata.ownerReferences", "metadata.finalizers", "metadata.deletionTimestamp"}) {
-    if (const nlohmann::json& value = At(object, path); !value.is_null()) Set(outline, path, value);
+  for (const char* name : kOutlinedType) {
+    if (const nlohmann::json& value = At(object, name); !value.is_null()) outline[name] = value;
+  }
+  const nlohmann::json& metadata = At(object, "metadata");
+  for (const char* name : kOutlinedMetadata) {
+    if (const nlohmann::json& value = At(metadata, name); !value.is_null())
+      outline["metadata"][name] = value;
+  }
+  return outline;
+}
+
+nlohmann::json OutlineOfText(std::string_view text) {
+  constexpr int kMaxDepth = 100;  // what is deeper is left to the parser below
+  const std::optional<model::Json> frozen = model::ParseFrozen(text, kMaxDepth);
+  if (!frozen) return OutlineOf(base::ParseJson(text));
+  nlohmann::json outline;
+  const auto copy = [](const model::Json& value) {
+    return value.is_string() ? nlohmann::json(value.get_ref<const std::string&>())
+                             : base::ParseJson(model::Dump(value));
+  };
+  for (const char* name : kOutlinedType) {
+    if (const model::Json& value = model::At(*frozen, {name}); !value.is_null())
+      outline[name] = copy(value);
+  }
+  for (const char* name : kOutlinedMetadata) {
+    if (const model::Json& value = model::At(*frozen, {"metadata", name}); !value.is_null())
+      outline["metadata"][name] = copy(value);
   }
   return outline;
 }

@@ -5,11 +5,14 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 
 namespace pintle::server::undo {
 
 // Its type, and of its metadata the name, namespace, UID, owners, finalizers and deletion time.
 nlohmann::json OutlineOf(const nlohmann::json& object);
+// The same from its JSON text, of which it parses little. A null: the text is no object.
+nlohmann::json OutlineOfText(std::string_view text);
 
 class PackedObject {
  public:

@@ -7,23 +7,23 @@
 #include <utility>
 
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/shell_word.h"
-#include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/undo/plan/narrowing.h"
 #include "server/undo/plan/object_rules.h"
+#include "server/undo/plan/volume_storage.h"
 
 namespace pintle::server::undo {
 namespace {
 
 constexpr char kGrantsAccess[] = "it grants access, so it must be named; ";
 
-// Its storage went with it.
-bool IsReclaimedVolume(const LifeVersion& version) {
-  if (!IsKind(version.outline(), "PersistentVolume")) return false;
-  const nlohmann::json volume = version.object.Unpack();
-  return Str(volume, "status.phase") == "Released" && Str(volume, kReclaimPolicy) == "Delete";
+// The provisioner has deleted it with its storage, so the deletion was not a loss of its own.
+bool IsReclaimedVolume(const Life& life) {
+  if (!IsKind(life.last->outline(), "PersistentVolume")) return false;
+  return Str(life.last->object.Unpack(), "status.phase") == "Released" &&
+         StorageOf(life, /*has_gaps=*/false) == VolumeStorage::kReclaimed;
 }
 
 VersionPtr WithIdentityOf(const Life& life, const LifeVersion& version) {
@@ -44,9 +44,9 @@ bool WasRequested(const Life& life) {
          !IsAnyKind(first.outline(), {"Node", "CSINode", "PersistentVolume"});
 }
 
-class UndoPlanner {
+class VersionChooser {
  public:
-  UndoPlanner(const UndoRequest& request, const UndoScope& scope, const Cascade& cascade)
+  VersionChooser(const UndoRequest& request, const UndoScope& scope, const Cascade& cascade)
       : request_(request), scope_(scope), cascade_(cascade), has_window_(!scope.selector.moment) {}
 
   std::vector<UndoChoice> Run() {
@@ -56,8 +56,8 @@ class UndoPlanner {
       }
       if (const Life* const life = LifeToRestore(lives)) restored_[key] = life;
       // Only a new installation, or an upgrade, leaves a record that is newer than the selection.
-      if (const Life& life = lives.back(); !life.last->helm_status.empty() && life.creation &&
-                                           !life.deletion && !life.first->is_automatic)
+      if (const Life& life = lives.back();
+          !life.last->helm_status.empty() && life.creation && !life.deletion && !IsMadeByUndo(life))
         renewed_releases_.insert(life.last->release);
     }
     std::vector<UndoChoice> all;
@@ -69,7 +69,7 @@ class UndoPlanner {
         if (has_window_ && HasEditsToReverse(*life)) choice = ForOther(*life);
       }
       if (choice.life == nullptr) continue;
-      if (key != scope_.named_key && IsReclaimedVolume(*choice.life->last)) continue;
+      if (key != scope_.named_key && IsReclaimedVolume(*choice.life)) continue;
       choice.version = WithFormerOwners(*choice.life, choice.version);
       all.push_back(std::move(choice));
     }
@@ -410,30 +410,38 @@ absl::Status MayBeOlderThanWindow(const UndoRequest& request, int64_t revision) 
 
 }  // namespace
 
-absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, const UndoScope& scope,
-                                                 std::vector<std::string>& warnings) {
-  const Cascade cascade(*scope.lives, request.selection.keys);
-  UndoPlanner planner(request, scope, cascade);
-  std::vector<UndoChoice> choices = planner.Run();
-  if (choices.empty() && !scope.left_out.empty()) return choices;
-  if (choices.empty()) {
-    if (!request.selection.targets.empty() && request.target().is_namespace() &&
-        request.target().is_single()) {
-      warnings.push_back("For the changes inside it, run: " +
-                         request.Again({"object", "--namespace"},
-                                       "-n " + base::ShellWord(request.target().name())));
-    }
-    warnings.push_back("To see what has changed, run: " + request.History());
-    return base::WithAdvice(absl::NotFoundError("found no deletion or edit that matches"),
-                            object::Join(warnings, "\n"));
-  }
-  PINTLE_RETURN_IF_ERROR(Narrow(request, cascade, choices, warnings));
-  planner.LeaveUnsafeChoices(choices);
+absl::StatusOr<std::vector<UndoChoice>> UndoPlanner::Plan(const UndoScope& scope) {
+  const Cascade cascade(*scope.lives, request_.selection.keys);
+  VersionChooser chooser(request_, scope, cascade);
+  std::vector<UndoChoice> choices = chooser.Run();
+  has_choices_ |= !choices.empty();
+  has_left_out_ |= !scope.left_out.empty();
+  narrowing_.Apply(cascade, choices);
+  chooser.LeaveUnsafeChoices(choices);
   for (const UndoChoice& each : choices) {
-    if (FirstReversed(request, cascade, each) <= scope.selector.latest_start)
-      return MayBeOlderThanWindow(request, scope.selector.latest_start);
+    PINTLE_CHECK(each.version != nullptr, "every choice has a version");
+    PINTLE_CHECK(!each.is_unwanted || (!each.is_lost && each.life->creation->is_selected),
+                 "only what the selection has created is deleted");
+    PINTLE_CHECK(!each.is_unwanted || request_.deletes_created || !each.why_left.empty(),
+                 "nothing is deleted without --delete-created");
+    if (FirstReversed(request_, cascade, each) <= scope.selector.latest_start)
+      return MayBeOlderThanWindow(request_, scope.selector.latest_start);
   }
   return choices;
+}
+
+absl::Status UndoPlanner::CheckMatched(std::vector<std::string>& warnings) const {
+  if (has_choices_) return narrowing_.CheckAllMatched(warnings);
+  if (has_left_out_) return absl::OkStatus();
+  if (!request_.selection.targets.empty() && request_.target().is_namespace() &&
+      request_.target().is_single()) {
+    warnings.push_back("For the changes inside it, run: " +
+                       request_.Again({"object", "--namespace"},
+                                      "-n " + base::ShellWord(request_.target().name())));
+  }
+  warnings.push_back("To see what has changed, run: " + request_.HistoryCommand());
+  return base::WithAdvice(absl::NotFoundError("found no deletion or edit that matches"),
+                          object::Join(warnings, "\n"));
 }
 
 }  // namespace pintle::server::undo

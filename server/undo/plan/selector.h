@@ -1,5 +1,12 @@
-// Selector: the writes that an undo reverses. Each form of the command becomes one, and only here
-// may times play a part. Finding it blocks.
+// Selector: the writes that an undo reverses, as a range of revisions and the authors that count.
+// Only the step that finds it looks at times, so a wrong clock cannot change the rest of a plan.
+//
+// The command has three forms:
+// - A window: --since and --until, or a command's ID. It selects the writes in (after, until].
+// - A moment: --at, or a backup. The target returns to its state at `after`, so all later writes
+//   are selected.
+// - The last deletion of a target. That is the moment just before the deletion began, but only the
+//   writes of the user who began it are selected.
 #pragma once
 
 #include <cstdint>
@@ -18,19 +25,25 @@
 namespace pintle::server::undo {
 
 struct Selector {
-  const Selection& selection;
+  const ChangeSelection& selection;
   int64_t after = 0;
   int64_t until = INT64_MAX;
-  int64_t latest_start = 0;  // the changes up to this revision may be older than --since
-  // Without a window: the target returns to this state, which is that of `after`.
+
+  // Of a window. If the archive lacks exact times around --since, the changes up to this revision
+  // may be older than that.
+  int64_t latest_start = 0;
+
+  // Of the other two forms: the state at `after`, and its time if that is known.
   std::optional<archive::Moment> moment{};
-  absl::Time time = absl::InfiniteFuture();  // of that state, if it is known
-  // If that is the state before the target's last deletion, who began it. Empty: unknown.
+  absl::Time time = absl::InfiniteFuture();
+  // Of the last deletion: the user who began it, which is empty if it was not recorded.
   std::optional<std::string> deleter{};
-  // Those after a backup's state, or after writes that a restore dropped, are unknown.
+
+  // False: the past does not have what followed the moment, because it is a backup or another
+  // cluster's, or because a restore has dropped the moment.
   bool has_later_changes = true;
   bool is_behind = false;  // the archive lacks the cluster's latest writes
-  std::string doubt{};     // that the past is that of the live cluster
+  std::string doubt{};     // why the past may not be the live cluster's; empty: it is
 
   // Whatever its key.
   bool Selects(int64_t revision, const ChangeAuthor& author) const;
@@ -38,13 +51,14 @@ struct Selector {
   std::string Heading(const UndoRequest& request) const;
 };
 
-// It first waits for the archive to reach the live cluster, or it might miss a deletion.
+// Blocks. It first waits for the archive to reach the live cluster, or it might miss a deletion.
 // `decoder` is null for plain keys. The result refers to `request`.
 using LiveRevision = std::function<absl::StatusOr<int64_t>()>;
 absl::StatusOr<Selector> FindSelector(Past& past, const UndoRequest& request,
                                       const ObjectDecoder* decoder, const LiveRevision& live);
 
-// Variables in the environment may well be those of another cluster. `flag` names one.
+// A variable such as KUBECONFIG may have been left pointing at another cluster. So a doubt is an
+// error, unless the operator has named the cluster with `flag`, and then it is a warning.
 absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,
                         const std::string& flag, std::vector<std::string>& warnings);
 

@@ -44,7 +44,7 @@ std::string UndoRequest::Restore(std::string_view key, int64_t revision) const {
                         "");
 }
 
-std::string UndoRequest::History() const {
+std::string UndoRequest::HistoryCommand() const {
   return AdvisedCommand("pintle history", *this,
                         {"--by", "--at", "--only", "--exclude", "--overwrite", "--force-conflicts",
                          "--delete-created", "--kubeconfig", "--timeout", "--dry-run", "--endpoint",

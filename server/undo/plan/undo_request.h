@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/undo/history/selection.h"
+#include "server/undo/history/change_selection.h"
 
 namespace pintle::server::undo {
 
@@ -16,7 +16,7 @@ struct UndoRequest {
     std::string text;  // for a shell
   };
 
-  Selection selection;                // without a window, it has one target
+  ChangeSelection selection;          // without a window, it has one target
   std::optional<archive::When> at{};  // never with a window
   // TYPE or TYPE/NAME; for plain keys, prefixes.
   std::vector<std::string> only{};
@@ -36,7 +36,7 @@ struct UndoRequest {
   // For one object or key as it was at `revision`, instead of the whole selection.
   std::string Restore(std::string_view key, int64_t revision) const;
   // The history of the selected objects or keys.
-  std::string History() const;
+  std::string HistoryCommand() const;
 };
 
 }  // namespace pintle::server::undo

@@ -12,11 +12,12 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/activity/printable.h"
 #include "server/undo/history/object_changes.h"
 #include "server/undo/history/object_facts.h"
 #include "server/undo/plan/cascade.h"
+#include "server/undo/plan/earlier_deletions.h"
 #include "server/undo/plan/object_rules.h"
+#include "server/undo/plan/unknown_authors.h"
 
 namespace pintle::server::undo {
 namespace {
@@ -46,8 +47,7 @@ class UndoScopeReader {
     }
     NoteMissing(lives_.extent());
     scope_.misses_changes |= selector_.is_behind && selector_.moment;
-    // The plan does not need the files before the start.
-    if (selector_.moment) SuggestEarlierDeletions().IgnoreError();
+    if (selector_.moment && request_.target().is_namespace()) SuggestEarlierDeletions();
     return std::move(scope_);
   }
 
@@ -76,7 +76,7 @@ class UndoScopeReader {
   absl::Status CheckIsPlain(std::string_view key, std::string_view value) const {
     const std::string_view prefix = EtcdPrefixOf(key, value);
     if (prefix.empty() && !value.starts_with(std::string_view("k8s\0", 4)) &&
-        !key.starts_with(kObjectsPrefix) && !key.starts_with(selection_.keys.prefix()))
+        !key.starts_with(kDefaultKeyRoot) && !key.starts_with(selection_.keys.prefix()))
       return absl::OkStatus();
     const bool is_other =
         !prefix.empty() && ObjectKeys(prefix).prefix() != selection_.keys.prefix();
@@ -102,10 +102,9 @@ class UndoScopeReader {
     };
     PINTLE_ASSIGN_OR_RETURN(archive::Values values,
                             read([&](std::string_view key) { return target.Matches(key); }));
-    if (values.empty()) {
+    if (values.empty() && target.is_single()) {
+      if (decoder_ == nullptr) return NothingMatchesAt(selector_, target);
       const std::string state = DescribeState(selector_.after, selector_.time);
-      if (decoder_ == nullptr)
-        return absl::NotFoundError(StrCat("at ", state, ", nothing matches ", target.text()));
       return base::WithAdvice(
           absl::NotFoundError(StrCat(target.text(), " did not exist at ", state)),
           OtherPrefixesAdvice(past_, selection_.keys));
@@ -162,29 +161,31 @@ class UndoScopeReader {
     return lives_.Follow(std::move(followed));
   }
 
-  absl::Status ReadWindow() {
+  bool MayMatterToWindow(std::string_view key) const {
+    const std::optional<ObjectKey> object = selection_.keys.Parse(key);
+    if (object ? IsNoiseByKey(*object) : selection_.keys.IsServerRecord(key)) return false;
+    // An owner is in its dependent's namespace, or in none.
+    return selection_.MatchesKey(key) ||
+           (object && decoder_ != nullptr &&
+            (object->name_space.empty() || selection_.IsInNamespace(*object) ||
+             std::ranges::any_of(selection_.targets, &Target::may_be_cluster_scoped)));
+  }
+
+  // The keys that the selection has written, and the objects that were deleted after that.
+  absl::StatusOr<archive::KeySet> FindKeysOfWindow() {
     archive::KeySet keys;
     std::set<std::string> prefixes;
-    int64_t without_author = 0;
-    const auto is_wanted = [&](std::string_view key) {
-      const std::optional<ObjectKey> object = selection_.keys.Parse(key);
-      if (object ? IsNoiseByKey(*object) : selection_.keys.IsServerRecord(key)) return false;
-      // An owner is in its dependent's namespace, or in none.
-      return selection_.MatchesKey(key) ||
-             (object && decoder_ != nullptr &&
-              (object->name_space.empty() || selection_.IsInNamespace(*object) ||
-               std::ranges::any_of(selection_.targets, &Target::may_be_cluster_scoped)));
-    };
+    UnknownAuthors unknown(selection_.keys, decoder_);
     const auto note = [&](const archive::Change& change) {
       const std::string_view key = change.pair.key;
       const ChangeAuthor author(change.author);
       const bool is_selected = selector_.Selects(change.id.revision.main, author);
       const bool is_object = selection_.keys.Parse(key).has_value();
-      // On the etcd port, an object's author is usually kube-apiserver.
-      const bool is_unknown = author.role() == AuthorRole::kUnknown ||
-                              (is_object && author.source == ChangeAuthor::Source::kEtcdApi);
-      if (is_unknown && is_object == (decoder_ != nullptr) && selection_.MatchesKey(key))
-        ++without_author;
+      if (!selection_.authors.empty() && is_object == (decoder_ != nullptr) &&
+          selection_.MatchesKey(key))
+        unknown.Add(change, author);
+      if (is_object && change.id.tombstone && change.id.revision.sub > 0)
+        lives_.NoteBulkDeletion(change.id.revision.main);
       const std::string_view prefix =
           is_object || decoder_ == nullptr
               ? ""
@@ -193,22 +194,25 @@ class UndoScopeReader {
       if (!prefix.empty()) {
         prefixes.emplace(prefix);
       } else if (is_object != (decoder_ != nullptr)) {
-        if (is_selected) scope_.left_out.emplace(key);
+        if (is_selected && (is_object || scope_.left_out.empty())) scope_.left_out.emplace(key);
       } else if (is_selected || (is_object && change.id.tombstone && !keys.empty())) {
         keys.emplace(key);  // any deleted object may turn out to be a dependent
       }
       return absl::OkStatus();
     };
+    const auto is_wanted = [this](std::string_view key) { return MayMatterToWindow(key); };
     PINTLE_ASSIGN_OR_RETURN(
         const archive::Extent extent,
         past_.changes().ReadChanges({is_wanted, selector_.after, selector_.until}, note));
     NoteMissing(extent);
     if (!prefixes.empty()) scope_.warnings.push_back(OtherPrefixesAdvice(prefixes));
-    if (without_author > 0 && !selection_.authors.empty()) {
-      scope_.warnings.push_back(
-          StrCat("changes whose authors are unknown: ", without_author,
-                 ". To reverse everyone's changes, run: ", request_.Again({"--by"}, "")));
-    }
+    PINTLE_ASSIGN_OR_RETURN(scope_.unknown_authors,
+                            unknown.Count(past_.changes(), selector_.after));
+    return keys;
+  }
+
+  absl::Status ReadWindow() {
+    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, FindKeysOfWindow());
     PINTLE_RETURN_IF_ERROR(lives_.Follow(std::move(keys)));
     // Controllers may not have reached all dependents by the window's end.
     if (decoder_ != nullptr)
@@ -238,20 +242,6 @@ class UndoScopeReader {
     for (; !dependents.empty(); dependents.erase(dependents.begin()))
       keys.insert(dependents.begin()->first);
     return lives_.Follow(std::move(keys));
-  }
-
-  // Without those that went with a lease.
-  absl::StatusOr<archive::KeySet> KeysDeletedIn(const archive::ChangeQuery& query) const {
-    archive::KeySet keys;
-    const auto note = [&](const archive::Change& change) {
-      if (change.is_time_known &&
-          replica::DecodeAuthor(change.author).source < ChangeAuthor::Source::kLeaseRevocation)
-        keys.emplace(change.pair.key);
-      return true;
-    };
-    PINTLE_RETURN_IF_ERROR(
-        past_.changes().ReadBackward(query, /*only_deletions=*/true, note).status());
-    return keys;
   }
 
   // All records of the known releases: an uninstall marks only the newest.
@@ -291,7 +281,7 @@ class UndoScopeReader {
       }
     }
     if (query.through == 0) return absl::OkStatus();
-    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, KeysDeletedIn(query));
+    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, KeysDeletedIn(past_, query));
     return lives_.Follow(std::move(keys));
   }
 
@@ -336,52 +326,18 @@ class UndoScopeReader {
     }
   }
 
-  // A pause splits what the operator saw as one deletion. So does `kubectl delete -f` with the
-  // namespace last.
-  absl::Status SuggestEarlierDeletions() {
-    const Target& target = request_.target();
-    if ((target.is_single() && !target.is_namespace()) ||
-        selector_.time == absl::InfiniteFuture() || past_.is_backup())
-      return absl::OkStatus();
-    Selector earlier{selection_};
-    PINTLE_ASSIGN_OR_RETURN(earlier.after,
-                            past_.RevisionAt({.time = selector_.time - absl::Minutes(1)}));
-    // However slow the deletion of a prefix was, it began after the last write of its keys.
-    const bool is_burst = decoder_ == nullptr && selector_.deleter;
-    int64_t written = 0;
-    for (const auto& [key, lives] : lives_.by_key())
-      written = std::max(written, lives.front().deletion ? lives.front().first->mod_revision : 0);
-    if (is_burst && written > 0) earlier.after = std::min(earlier.after, written);
-    if (decoder_ != nullptr)
-      earlier.after =
-          std::max(earlier.after, lives_.Of(scope_.named_key).front().first->create_revision);
-    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys,
-                            KeysDeletedIn({[&](std::string_view key) { return IsInside(key); },
-                                           earlier.after, selector_.after}));
-    Lives before(past_.changes(), decoder_, earlier, selector_.after);
-    PINTLE_RETURN_IF_ERROR(before.Follow(std::move(keys)));
-    std::multimap<int64_t, std::string> missed;
-    for (const auto& [key, lives] : before.by_key()) {
-      const Life& life = lives.back();
-      if (!life.deletion || scope_.members.contains(key) || life.last->lease ||
-          !life.last->problem.ok() || life.last->is_skipped)
-        continue;
-      missed.emplace(life.deletion->revision, decoder_ == nullptr ? activity::Printable(key)
-                                                                  : LabelOf(life.last->outline()));
-    }
-    if (missed.empty()) return absl::OkStatus();
-    scope_.misses_changes |= is_burst;
-    scope_.warnings.push_back(
-        StrCat(missed.begin()->second,
-               missed.size() > 1 ? StrCat(" and ", missed.size() - 1, " more") : "",
-               " had been deleted before. To include that, run: ",
-               request_.Again({"--at", "--by"}, StrCat("--at ", missed.begin()->first - 1))));
-    return absl::OkStatus();
+  // A failure is ignored, because the plan does not need the files before its moment.
+  void SuggestEarlierDeletions() {
+    const std::string warning =
+        FindEarlierDeletionsInNamespace(past_, request_, selector_, *decoder_,
+                                        *lives_.Of(scope_.named_key).front().first, scope_.members)
+            .value_or("");
+    if (!warning.empty()) scope_.warnings.push_back(warning);
   }
 
   const Past& past_;
   const UndoRequest& request_;
-  const Selection& selection_;
+  const ChangeSelection& selection_;
   const Selector& selector_;
   const ObjectDecoder* const decoder_;
   int64_t newest_ = 0;
@@ -403,6 +359,11 @@ absl::StatusOr<UndoScope> ReadUndoScope(const Past& past, const UndoRequest& req
     alone->warnings.push_back("cannot tell what others have changed since: " +
                               std::string(scope.status().message()));
   return alone;
+}
+
+absl::Status NothingMatchesAt(const Selector& selector, const Target& target) {
+  return absl::NotFoundError(StrCat("at ", DescribeState(selector.after, selector.time),
+                                    ", nothing matches ", target.text()));
 }
 
 std::string VolumeKeyOf(const ObjectKeys& keys, const PackedObject& object) {

@@ -1,4 +1,5 @@
-// Selection: the changes that `pintle history` shows and `pintle undo` reverses. A plain value.
+// ChangeSelection: the changes that `pintle history` shows and `pintle undo` reverses. A plain
+// value.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +20,7 @@ namespace pintle::server::undo {
 inline constexpr absl::Duration kMaxPauseInCommand = absl::Seconds(2);
 
 // What is empty selects everything.
-struct Selection {
+struct ChangeSelection {
   ObjectKeys keys{};
   std::optional<archive::When> since{};  // both ends are included
   archive::When until{};
