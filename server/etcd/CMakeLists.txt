@@ -12,6 +12,8 @@ pintle_sources(pintle_etcd
     http/json_transcoder.cc
     kv/kv_service.cc
     kv/planned_read.cc
+    kv/planned_response.cc
+    kv/planned_write_response.cc
     kv/range_stream.cc
     kv/replies.cc
     leases/keep_alive_stream.cc

@@ -68,7 +68,7 @@ class AppliedWrite final : public Continuation, public base::Pooled<AppliedWrite
  private:
   void Continue() override {
     if (!applied->ok()) return call()->Finish(applied->status());
-    // PlannedRead limits how long a plan waits.
+    // PlannedWriteResponse limits how long a plan waits.
     if (call()->HasRoom(0) || (*applied)->unread != nullptr) return use_(**applied, call());
     call()->OnRoom(0, [call = call(), use = std::move(use_),
                        result = **std::move(applied)]() mutable { use(result, call); });

@@ -16,6 +16,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/planned_read.h"
+#include "server/etcd/kv/planned_write_response.h"
 #include "server/etcd/kv/range_stream.h"
 #include "server/etcd/kv/replies.h"
 
@@ -107,28 +108,22 @@ class LargeRead final : public PlannedRead {
 };
 
 template <typename Result>
-class WriteResponse final : public PlannedRead {
+class WriteResponse final : public PlannedWriteResponse {
  public:
   WriteResponse(const Service& service, CallPtr call, uint64_t term, Result result)
-      : PlannedRead(service, std::move(call)), term_(term), result_(std::move(result)) {}
+      : PlannedWriteResponse(service, std::move(call)), term_(term), result_(std::move(result)) {}
 
  private:
-  absl::Status Plan(const kv::ReadView&, kv::ReadLimits, kv::ReadPlanPtr&) override {
-    return absl::InternalError("only apply can plan the response to a write");
-  }
-
-  absl::Status Read(kv::ReadPlan* plan) override {
-    PINTLE_RETURN_IF_ERROR(plan->Read(&result_));
-    if (plan->memory_bytes() > net::Room::kSmallAnswerBytes) Encode();
+  absl::Status Read(kv::ReadPlan& plan) override {
+    PINTLE_RETURN_IF_ERROR(plan.Read(&result_));
+    if (plan.memory_bytes() > net::Room::kSmallAnswerBytes) Encode();
     return absl::OkStatus();
   }
 
   void Encode() {
     AppendResponse(FactsOf(service().member, term_), result_, response_);
-    DropResult();
+    result_ = Result();
   }
-
-  void DropResult() override { result_ = Result(); }
 
   void Respond(const absl::Status& status) override {
     if (!status.ok()) return call().Finish(status);

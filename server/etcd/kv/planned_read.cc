@@ -1,131 +1,100 @@
 #include "server/etcd/kv/planned_read.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
 
-void PlannedRead::StopWithCall() {
-  call_->OnClose([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->call_ended_ = true;
-  });
-}
-
 void PlannedRead::ContinueRead(const kv::ReadView& view, kv::ReadPlanPtr plan) {
   confirmed_ = view.sequence();
   if (plan != nullptr) return Admit(std::move(plan));
-  RunOn(*service_.long_reads, nullptr);
+  ContinueOnWorker(nullptr);
 }
 
-void PlannedRead::ContinueWrite(kv::ReadPlanPtr plan) {
-  const size_t bytes = plan->memory_bytes();
-  if (call_->HasRoom(bytes)) return ReadForWrite(std::move(plan));
-  queued_plan_ = std::move(plan);
-  write_timer_ = call_->executor().After(kMaxWriteWait, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->queued_plan_ = nullptr;
-    self->Finish(absl::DeadlineExceededError(
-        "pintle: the request was applied, but its response waited too long behind others"));
-  });
-  call_->OnRoom(bytes, [self = shared_from_this()] {
-    self->write_timer_ = nullptr;
-    if (self->queued_plan_ != nullptr) self->ReadForWrite(std::move(self->queued_plan_));
-  });
-}
-
-// Always on a worker: apply has taken whatever was small and in memory.
-void PlannedRead::ReadForWrite(kv::ReadPlanPtr plan) {
-  const bool reads_much = plan->work_bytes() > kMaxWorkBytesOnCallThread;
-  Reserve(plan->memory_bytes());
-  RunOn(reads_much ? *service_.long_reads : *service_.write_responses, std::move(plan));
-}
-
+// Chooses among the first three rows of the header's table.
 void PlannedRead::Admit(kv::ReadPlanPtr plan) {
-  Reserve(0);
-  const bool reads_much = plan->work_bytes() > kMaxWorkBytesOnCallThread;
+  PINTLE_CHECK(plan != nullptr, "only a plan tells how much room a read needs");
+  // A read whose range has outgrown its reservation comes back here. It must not wait for room that
+  // it holds itself.
+  Release();
+  const bool reads_much = ReadsMuch(*plan);
   is_long_ = is_long_ || reads_much;
-  if (!reads_much && call_->HasRoom(plan->memory_bytes())) {
-    call_->trace().Enter(net::GrpcTrace::kRead);
-    return Finish(ReadOrRepeat(std::move(plan)));
+  if (!reads_much && call().HasRoom(plan->memory_bytes())) {
+    call().trace().Enter(net::GrpcTrace::kRead);
+    return Finish(ReadDespiteCompaction(std::move(plan)));
   }
-  // Small responses do not wait for reservations, so any number of them would go to the workers.
+  // A long read can have a small response, as a sort with a limit has. Small responses do not wait
+  // for reservations, so one client could fill the workers' queue with such reads. They therefore
+  // ask for the room of a large one.
   const size_t bytes =
       std::max(plan->memory_bytes(), is_long_ ? net::Room::kSmallAnswerBytes + 1 : 0);
-  if (!call_->HasRoom(bytes)) {
+  if (!call().HasRoom(bytes)) {
     DropResult();
-    return call_->OnRoom(bytes, [self = shared_from_this(), bytes] { self->Resume(bytes); });
+    return call().OnRoom(bytes,
+                         [this, self = shared_from_this(), bytes] { ResumeWithRoom(bytes); });
   }
   Reserve(bytes);
-  RunOn(*service_.long_reads, std::move(plan));
+  ContinueOnWorker(std::move(plan));
 }
 
-void PlannedRead::Reserve(size_t bytes) {
-  reservation_ = bytes == 0 ? nullptr : call_->Reserve(bytes);
-  reserved_bytes_ = bytes;
-}
-
-// Takes the room before it returns, or every waiting call would be resumed for the same room.
-void PlannedRead::Resume(size_t bytes) {
+// The connection goes on to resume its other waiting calls for as long as there is room. So this
+// uses or reserves the room before it returns, or they would all be resumed for the same bytes.
+void PlannedRead::ResumeWithRoom(size_t bytes) {
+  PINTLE_CHECK(reserved_bytes() == 0, "a read holds no room while it waits for room");
   if (!is_long_) {
     kv::ReadPlanPtr plan;
     const absl::Status status = PlanOnNewestView(kOnTheSpot, plan);
     if (plan != nullptr) return Admit(std::move(plan));
-    if (!absl::IsCancelled(status)) return Finish(status.ok() ? Read(nullptr) : status);
+    const bool is_out_of_steps = absl::IsCancelled(status);
+    if (!is_out_of_steps) return Finish(status.ok() ? Read(nullptr) : status);
   }
   Reserve(bytes);
-  RunOn(*service_.long_reads, nullptr);
+  ContinueOnWorker(nullptr);
 }
 
-void PlannedRead::RunOn(WorkerThreads& workers, kv::ReadPlanPtr plan) {
+void PlannedRead::ContinueOnWorker(kv::ReadPlanPtr plan) {
   is_long_ = true;
-  queued_plan_ = std::move(plan);
-  call_->trace().Enter(net::GrpcTrace::kRead);
-  queued_at_ = net::GrpcTrace::Clock::now();
-  if (!workers.Do(call_->executor(), [self = shared_from_this()] { self->Work(); })) Work();
+  RunOn(*service().long_reads, std::move(plan));
 }
 
-void PlannedRead::Work() {
-  queued_for_ += net::GrpcTrace::Clock::now() - queued_at_;
-  kv::ReadPlanPtr plan = std::move(queued_plan_);
-  absl::Status status = call_ended_ ? absl::CancelledError() : absl::OkStatus();
-  if (status.ok() && plan == nullptr) {
-    status = PlanOnNewestView({.work_bytes = 0}, plan);
-    // With some slack, so that a range that keeps growing is not planned again and again.
-    if (plan != nullptr && plan->memory_bytes() > reserved_bytes_ + reserved_bytes_ / 8) {
-      return call_->executor().Post([self = shared_from_this(), plan = std::move(plan)]() mutable {
-        self->Admit(std::move(plan));
-      });
+void PlannedRead::Work(kv::ReadPlanPtr plan) {
+  if (plan == nullptr) {
+    // The size is not known yet, so no record may be read along with the plan.
+    const absl::Status planned = PlanOnNewestView({.work_bytes = 0}, plan);
+    if (!planned.ok()) return FinishFromWorker(planned);
+    // The reservation was made for an earlier plan, if there was one. An eighth more is tolerated,
+    // or a range that keeps growing would be planned again and again, and never read.
+    if (plan != nullptr && plan->memory_bytes() > reserved_bytes() + reserved_bytes() / 8) {
+      return call().executor().Post([this, self = shared_from_this(),
+                                     plan = std::move(plan)]() mutable { Admit(std::move(plan)); });
     }
   }
-  if (status.ok()) status = ReadOrRepeat(std::move(plan));
-  call_->executor().Post([self = shared_from_this(), status] { self->Finish(status); });
+  const absl::Status status = ReadDespiteCompaction(std::move(plan));
+  FinishFromWorker(status);
 }
 
 absl::Status PlannedRead::PlanOnNewestView(kv::ReadLimits limits, kv::ReadPlanPtr& plan) {
-  PINTLE_ASSIGN_OR_RETURN(const auto view, service_.member.ServedView(replica::Access::kKeys));
+  PINTLE_ASSIGN_OR_RETURN(const auto view, service().member.ServedView(replica::Access::kKeys));
+  // While a store is rebuilt, its view can be older than the one that the read was confirmed for. A
+  // response from it could lack acknowledged writes.
   if (view->sequence() < confirmed_) return replica::ErrStoreUnderRepair();
   return Plan(*view, limits, plan);
 }
 
-// If a compaction has overtaken the plan, the newest view responds, or confirms the error.
-absl::Status PlannedRead::ReadOrRepeat(kv::ReadPlanPtr plan) {
+// A compaction may have removed the plan's records since it was made. That is no error of a client
+// that has asked for the newest state, so the read is repeated on the newest view, in one step. If
+// the client has named the compacted revision, that view returns the error again.
+absl::Status PlannedRead::ReadDespiteCompaction(kv::ReadPlanPtr plan) {
   if (absl::Status status = Read(plan.get()); !kv::IsCompacted(status)) return status;
   plan = nullptr;
-  PINTLE_RETURN_IF_ERROR(PlanOnNewestView({}, plan));
+  PINTLE_RETURN_IF_ERROR(PlanOnNewestView(kv::ReadLimits(), plan));
+  PINTLE_CHECK(plan == nullptr, "a read without limits leaves nothing to a plan");
   return Read(nullptr);
-}
-
-void PlannedRead::Finish(const absl::Status& status) {
-  net::GrpcTrace& trace = call_->trace();
-  trace.Leave(net::GrpcTrace::kRead);
-  trace.spent[net::GrpcTrace::kRead] -= queued_for_;
-  trace.spent[net::GrpcTrace::kQueue] += queued_for_;
-  Respond(status);
-  Reserve(0);
 }
 
 }  // namespace pintle::server::etcd

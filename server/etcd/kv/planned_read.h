@@ -1,24 +1,22 @@
-// PlannedRead: a response that is too large to be read on the spot.
+// PlannedRead: a read that is too large, or takes too long, to be done on the spot.
 //
-// It takes the key index's plan (kv/read_plan.h), waits until the connection and the memory budget
-// have room for it, reserves that, and reads once: on a worker if the plan is long. A read keeps no
-// plan while it waits, since that would keep an old view for a client that does not read.
+//   The read                        Is done
+//   has room, and is short          at once, on the call's thread
+//   has room, and is long           on a worker, with the room reserved (planned_response.h)
+//   has no room                     once there is room, from a new plan
+//   is too long even to plan        on a worker, which plans it first
 //
-// Owner: its own callbacks. Threads: the call's and a worker, never both at once.
+// A read keeps no plan while it waits for room. A plan holds its view, so a client that does not
+// read its responses could otherwise keep an old state of the store in memory. Planning again is
+// correct, because a view that is newer than the confirmed one satisfies the read just as well.
 #pragma once
 
-#include <atomic>
-#include <chrono>
 #include <cstddef>
-#include <memory>
-#include <utility>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "kv/read_plan.h"
 #include "kv/read_view.h"
-#include "net/grpc/grpc.h"
-#include "server/etcd/service.h"
+#include "server/etcd/kv/planned_response.h"
 
 namespace pintle::server::etcd {
 
@@ -26,57 +24,34 @@ namespace pintle::server::etcd {
 inline constexpr kv::ReadLimits kOnTheSpot{.steps = 4096,
                                            .work_bytes = net::Room::kSmallAnswerBytes};
 
-class PlannedRead : public std::enable_shared_from_this<PlannedRead> {
+class PlannedRead : public PlannedResponse {
  public:
-  // More would delay the thread's other calls, and Raft if it is the main loop.
-  static constexpr size_t kMaxWorkBytesOnCallThread = size_t{1} << 20;
-  // A write's plan cannot be made again, and keeps compacted records and a replaced store on disk.
-  static constexpr absl::Duration kMaxWriteWait = absl::Minutes(1);
+  using PlannedResponse::PlannedResponse;
 
-  PlannedRead(const Service& service, std::shared_ptr<net::GrpcCall> call)
-      : service_(service), call_(std::move(call)) {}
-  virtual ~PlannedRead() = default;
-
-  // Takes over after a read of `view` within kOnTheSpot. Without a plan, that took too many steps.
+  // Takes over after an attempt on `view` within kOnTheSpot. `plan` is null if that attempt ran out
+  // of steps.
   void ContinueRead(const kv::ReadView& view, kv::ReadPlanPtr plan);
-  void ContinueWrite(kv::ReadPlanPtr plan);
-  // Drops the work that is still queued when the call ends. For a call's only read.
-  void StopWithCall();
 
  protected:
-  // Any thread. Plan replaces the result; Read completes it if there is a plan, and encodes it.
+  // Any thread. Replaces the result, and leaves what exceeds the limits to `plan`.
   virtual absl::Status Plan(const kv::ReadView& view, kv::ReadLimits limits,
                             kv::ReadPlanPtr& plan) = 0;
+  // Any thread. Completes the result if there is a plan, and encodes it.
   virtual absl::Status Read(kv::ReadPlan* plan) = 0;
+  // Frees the part of the result that came with the plan.
   virtual void DropResult() = 0;
-  // The call's thread.
-  virtual void Respond(const absl::Status& status) = 0;
-
-  const Service& service() const { return service_; }
-  net::GrpcCall& call() const { return *call_; }
 
  private:
-  void ReadForWrite(kv::ReadPlanPtr plan);
   void Admit(kv::ReadPlanPtr plan);
-  void Reserve(size_t bytes);
-  void Resume(size_t bytes);
-  void RunOn(WorkerThreads& workers, kv::ReadPlanPtr plan);
-  void Work();
+  void ResumeWithRoom(size_t bytes);
+  void ContinueOnWorker(kv::ReadPlanPtr plan);
+  void Work(kv::ReadPlanPtr plan) final;
   absl::Status PlanOnNewestView(kv::ReadLimits limits, kv::ReadPlanPtr& plan);
-  absl::Status ReadOrRepeat(kv::ReadPlanPtr plan);
-  void Finish(const absl::Status& status);
+  absl::Status ReadDespiteCompaction(kv::ReadPlanPtr plan);
 
-  const Service& service_;
-  const std::shared_ptr<net::GrpcCall> call_;
-  kv::Sequence confirmed_;  // any view from here on is as good as the first
-  bool is_long_ = false;
-  kv::ReadPlanPtr queued_plan_;
-  net::GrpcTrace::Clock::time_point queued_at_;
-  std::chrono::nanoseconds queued_for_{};  // for a worker
-  std::unique_ptr<net::Executor::Timer> write_timer_;
-  net::Room::Reservation reservation_;
-  size_t reserved_bytes_ = 0;
-  std::atomic<bool> call_ended_ = false;
+  kv::Sequence confirmed_;  // of the first view
+  bool is_long_ =
+      false;  // it has needed a worker, so it is never planned on the call's thread again
 };
 
 }  // namespace pintle::server::etcd

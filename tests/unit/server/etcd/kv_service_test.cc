@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "kv/errors.h"
-#include "server/etcd/kv/planned_read.h"
+#include "server/etcd/kv/planned_write_response.h"
 #include "server/replica/author.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "tests/unit/server/etcd/harness.h"
@@ -138,7 +138,7 @@ class PlannedWriteTest : public ::testing::Test {
 
   size_t SentOnceThereIsRoom() {
     call_->room.Give();
-    harness_.executor.Advance(PlannedRead::kMaxWriteWait);
+    harness_.executor.Advance(PlannedWriteResponse::kMaxWait);
     return call_->TakeSent().size();
   }
 
@@ -150,7 +150,7 @@ class PlannedWriteTest : public ::testing::Test {
 TEST_F(PlannedWriteTest, DropsThePlanWhenTheClientDoesNotRead) {
   for (const size_t room_bytes : {size_t{0}, size_t{500}}) {
     Put(100'000, room_bytes);
-    harness_.executor.Advance(PlannedRead::kMaxWriteWait);
+    harness_.executor.Advance(PlannedWriteResponse::kMaxWait);
     EXPECT_TRUE(plan_.expired());
     EXPECT_EQ(call_->status().code(), absl::StatusCode::kDeadlineExceeded);
     EXPECT_EQ(SentOnceThereIsRoom(), 0u);
@@ -159,7 +159,7 @@ TEST_F(PlannedWriteTest, DropsThePlanWhenTheClientDoesNotRead) {
 
 TEST_F(PlannedWriteTest, RespondsWhenTheClientReadsInTime) {
   Put(100'000, 0);
-  harness_.executor.Advance(PlannedRead::kMaxWriteWait / 2);
+  harness_.executor.Advance(PlannedWriteResponse::kMaxWait / 2);
   EXPECT_FALSE(call_->ended());
   EXPECT_EQ(SentOnceThereIsRoom(), 1u);
 }
