@@ -11,6 +11,7 @@
 #include "net/tls/expiring_clients.h"
 #include "net/tls/own_issuer.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/host/local_address.h"
 #include "server/process/config/api_urls.h"
 #include "server/process/keyring/member_certificates.h"
 
@@ -25,10 +26,8 @@ net::TlsOptions ForDialing(const net::TlsOptions& own, bool self_signed) {
           .verify_server = !self_signed || !own.cert_file.empty()};
 }
 
-bool LeadsToThisMachine(const net::Endpoint& at) {
-  Url url;
-  url.host = at.host;
-  return !at.socket_path.empty() || IsLoopback(url) || at.host == "0.0.0.0" || at.host == "::";
+bool IsMachineLocalEndpoint(const net::Endpoint& at) {
+  return !at.socket_path.empty() || IsMachineLocal(at.host);
 }
 
 }  // namespace
@@ -98,7 +97,7 @@ absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& ur
   if (std::ranges::count(given_urls_, url) == 0) {
     if (needs_tls_ && endpoints.front().tls == nullptr)
       return absl::FailedPreconditionError("not asked, since it lacks TLS: use --endpoints");
-    if (is_elsewhere_ && LeadsToThisMachine(endpoints.front()))
+    if (is_elsewhere_ && IsMachineLocalEndpoint(endpoints.front()))
       return absl::FailedPreconditionError("not asked, since it is local: use --endpoints");
   }
   auto client = std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
@@ -114,7 +113,7 @@ void Connector::UseClientPorts(const std::vector<std::string>& urls) {
     const auto client = Connect(url);
     if (!client.ok()) continue;
     if ((*client)->endpoint().tls != nullptr) needs_tls_ = true;
-    if (LeadsToThisMachine((*client)->endpoint())) is_elsewhere_ = false;
+    if (IsMachineLocalEndpoint((*client)->endpoint())) is_elsewhere_ = false;
     if (credentials_ && token_.empty() && (*client)->MemberStatus().ok())
       token_ = (*client)->token();
   }

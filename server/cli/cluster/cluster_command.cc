@@ -22,7 +22,7 @@ absl::Status SortMachines(const std::vector<std::string>& machines, const std::s
                           SetupRequest& request) {
   if (!address.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(address));
-    if (address.find('=') != std::string::npos) request.name = own.first;
+    if (keyring::HasNameAndHosts(address)) request.name = own.first;
     request.hosts = own.second;
   }
   for (const std::string& text : machines) {
@@ -36,7 +36,7 @@ absl::Status SortMachines(const std::vector<std::string>& machines, const std::s
       return absl::InvalidArgumentError(
           "this machine has several of the addresses: choose one with --address");
     if (address.empty()) request.hosts = machine.second;
-    if (request.name.empty() && text.find('=') != std::string::npos) request.name = machine.first;
+    if (request.name.empty() && keyring::HasNameAndHosts(text)) request.name = machine.first;
     request.may_create &= request.others.empty();
   }
   if (request.may_create || !request.others.empty()) return absl::OkStatus();

@@ -74,10 +74,8 @@ absl::StatusOr<Installation> OfLaunch(const MemberHints& hints, Launch launch) {
 absl::StatusOr<Installation> OfInvalidProcess(const MemberHints& hints, MemberProcess process) {
   PINTLE_ASSIGN_OR_RETURN(Launch launch, process.ReadLaunch());
   PINTLE_ASSIGN_OR_RETURN(Installation installation, OfLaunch(hints, std::move(launch)));
-  // The lock of /var/lib/pintle is also that of a migrated member in /var/lib.
-  std::string& data_dir = installation.config.data_dir;
-  const bool is_beside = data_dir == process.data_dir + storage::kMigratedPath;
-  data_dir = process.Resolve(is_beside ? data_dir : process.data_dir);
+  installation.config.data_dir =
+      process.Resolve(process.DataDirGiven(installation.config.data_dir));
   installation.supervisor = SupervisorOf(process);
   installation.process = std::make_shared<const MemberProcess>(std::move(process));
   return installation;

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "absl/functional/function_ref.h"
+#include "server/process/config/api_urls.h"
 #include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {
@@ -36,6 +37,12 @@ bool AnyAddressOf(const std::string& host, absl::FunctionRef<bool(const addrinfo
 }  // namespace
 
 // A trial bind would accept any address under net.ipv4.ip_nonlocal_bind, which keepalived needs.
+bool IsMachineLocal(const std::string& host) {
+  Url url;
+  url.host = host;
+  return IsLoopback(url) || host == "0.0.0.0" || host == "::";
+}
+
 bool IsLocalAddress(const std::string& host) {
   std::set<std::string> own = {"0.0.0.0", "::"};
   ifaddrs* all = nullptr;

@@ -152,6 +152,10 @@ absl::StatusOr<Config> MemberProcess::ReadConfig(const ApiServerFlags* api_serve
   return std::move(invocation.config);
 }
 
+std::string MemberProcess::DataDirGiven(const std::string& configured) const {
+  return configured == data_dir + storage::kMigratedPath ? configured : data_dir;
+}
+
 std::string MemberProcess::Resolve(const std::string& path) const {
   if (path.empty()) return path;
   std::string own = std::filesystem::path(LinkTarget(ProcPath(pid, "cwd"))) / path;

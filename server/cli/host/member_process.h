@@ -38,6 +38,10 @@ struct MemberProcess {
   absl::StatusOr<Launch> ReadLaunch() const;
   // As Pintle reads it, with the member's own paths.
   absl::StatusOr<Config> ReadConfig(const ApiServerFlags* api_server = nullptr) const;
+  // `data_dir` follows from the path of the member's lock, which can be read in two ways: the lock
+  // of /var/lib/pintle is also that of a migrated member in /var/lib. `configured`, which need not
+  // be the member's directory at all, decides between the two.
+  std::string DataDirGiven(const std::string& configured) const;
   // Where this process finds a file that the member calls `path`. It leads through /proc only if
   // the file is elsewhere in the member's container. Empty stays empty.
   std::string Resolve(const std::string& path) const;

@@ -34,12 +34,9 @@ absl::Status CheckAddressIsLocal(const NewMember& self) {
                   "NAT, add --skip-address-check.");
 }
 
-bool IsMachineLocal(const std::string& url) {
+bool IsMachineLocalUrl(const std::string& url) {
   replica::PeerAddress address;
-  if (!replica::ParsePeerUrl(url, address)) return false;
-  const std::string& host = address.host;
-  return address.local || host.starts_with("127.") || host == "localhost" || host == "::1" ||
-         host == "0.0.0.0" || host == "::";
+  return replica::ParsePeerUrl(url, address) && (address.local || IsMachineLocal(address.host));
 }
 
 absl::Status Become(const Installation& installation, const std::string& name,
@@ -172,8 +169,8 @@ absl::StatusOr<NewMember> DescribeNewMember(const Installation& installation,
     if (std::ranges::is_permutation(urls, self.urls()) || urls.empty()) continue;
     others.push_back(report.url.empty() ? urls.front() : report.url);
   }
-  if (!others.empty() && std::ranges::all_of(self.urls(), IsMachineLocal) &&
-      std::ranges::none_of(others, IsMachineLocal))
+  if (!others.empty() && std::ranges::all_of(self.urls(), IsMachineLocalUrl) &&
+      std::ranges::none_of(others, IsMachineLocalUrl))
     return Obstacle("the other members cannot reach " + self.urls().front(),
                     "Use this machine's network address.");
   return self;

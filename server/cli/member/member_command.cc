@@ -25,7 +25,7 @@ absl::Status MemberJoinCommand(CLI::App& app, Context& context) {
                "Accept an address that no interface of this machine has");
   app.add_flag("--no-backup", no_backup, "Do not save a backup of writes that the cluster lacks");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  if (request.replaced.find('=') != std::string::npos) {
+  if (keyring::HasNameAndHosts(request.replaced)) {
     if (!new_member.empty())
       return context.UsageError(
           "name the lost member first: pintle member replace OLD NAME=ADDRESS");
@@ -60,8 +60,7 @@ absl::Status MemberMoveCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(text));
   return context.RunProcedure([&](const auto& member, const auto& connector) {
-    return PlanMove(member, connector, text.find('=') == std::string::npos ? "" : own.first,
-                    own.second);
+    return PlanMove(member, connector, keyring::HasNameAndHosts(text) ? own.first : "", own.second);
   });
 }
 

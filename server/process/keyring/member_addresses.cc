@@ -43,10 +43,11 @@ absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts) {
   return members;
 }
 
+bool HasNameAndHosts(const std::string& text) { return text.find('=') != std::string::npos; }
+
 absl::StatusOr<std::pair<std::string, std::vector<std::string>>> ParseMember(
     const std::string& text) {
-  const std::string name =
-      text.find('=') == std::string::npos ? text.substr(0, text.find(',')) + "=" : "";
+  const std::string name = HasNameAndHosts(text) ? "" : text.substr(0, text.find(',')) + "=";
   PINTLE_ASSIGN_OR_RETURN(const Members one, ParseMembers({name + text}));
   PINTLE_RETURN_IF_ERROR(CheckMembers(one));
   return *one.begin();

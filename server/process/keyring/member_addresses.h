@@ -13,7 +13,10 @@ namespace pintle::server::keyring {
 // Each text is "NAME=HOST[,HOST]". INVALID_ARGUMENT also for a host with a port.
 absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts);
 
-// The same for one member, whose name may be left out and is then its first host.
+// The text is NAME=HOST[,HOST], and not only a name or only hosts.
+bool HasNameAndHosts(const std::string& text);
+
+// Like ParseMembers for one member, whose name may be left out and is then its first host.
 absl::StatusOr<std::pair<std::string, std::vector<std::string>>> ParseMember(
     const std::string& text);
 
