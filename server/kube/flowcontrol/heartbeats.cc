@@ -3,6 +3,8 @@
 #include <functional>
 #include <utility>
 
+#include "server/kube/flowcontrol/clock_window.h"
+
 namespace pintle::server::kube {
 
 absl::Duration Heartbeats::DelayOf(std::string_view user, absl::Time now) {
@@ -16,7 +18,7 @@ absl::Duration Heartbeats::DelayOf(std::string_view user, absl::Time now) {
   }
   const bool is_repeated = !writers_.insert(writer).second || previous_writers_.contains(writer);
   if (is_repeated || previous_writers_.size() < kMinWritersPerSecond) return absl::ZeroDuration();
-  return kWindow - (now - absl::UnixEpoch()) % kWindow;
+  return UntilEndOfWindow(now, kWindow);
 }
 
 }  // namespace pintle::server::kube

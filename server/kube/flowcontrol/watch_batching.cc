@@ -2,6 +2,8 @@
 
 #include <bit>
 
+#include "server/kube/flowcontrol/clock_window.h"
+
 namespace pintle::server::kube {
 
 void WatchBatching::RecordEvents(size_t count, size_t connection, absl::Time now) {
@@ -14,7 +16,7 @@ void WatchBatching::RecordEvents(size_t count, size_t connection, absl::Time now
 absl::Duration WatchBatching::DelayAt(absl::Time now) {
   AdvanceTo(now);
   if (busy_seconds_ < kMinBusySeconds) return absl::ZeroDuration();
-  return kWindow - (now - absl::UnixEpoch()) % kWindow;
+  return UntilEndOfWindow(now, kWindow);
 }
 
 void WatchBatching::AdvanceTo(absl::Time now) {

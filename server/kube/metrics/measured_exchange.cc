@@ -6,6 +6,7 @@
 
 #include "object/text.h"
 #include "server/activity/printable.h"
+#include "server/kube/metrics/request_outcome.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -226,17 +227,16 @@ void MeasuredExchange::Complete(int status) {
 
 void MeasuredExchange::RecordOutcome(int status, Clock::time_point now) {
   if (labels_.of_route.empty()) return RecordOther(status);  // an exception has come first
-  // To upstream, a client that leaves is a timeout, or a rejection if the request was queued.
-  if (status == 0 && (is_throttled_ || !is_long_running_)) {
-    status = is_throttled_ ? 429 : 504;
-    is_terminated_ = true;
-  }
-  // A queue for a seat would have rejected it by now. A user's own queues do not, so the request
-  // times out instead, which is no more the server's error.
-  if (status == 504 && is_terminated_ && is_throttled_ &&
-      timer_.TimeInQueues(now) > (now - start_) / 4)
-    status = 429;
-  if (status == 429 && (is_terminated_ || stage_ != Stage::kExecuting)) {
+  const RequestOutcome outcome = OutcomeAsUpstream(
+      {.status = status,
+       .is_terminated = is_terminated_,
+       .is_long_running = is_long_running_,
+       .is_executing = stage_ == Stage::kExecuting,
+       .is_throttled = is_throttled_,
+       .has_queued_long = is_throttled_ && timer_.TimeInQueues(now) > (now - start_) / 4});
+  status = outcome.status;
+  if (outcome.is_terminated) is_terminated_ = true;
+  if (outcome.is_rejected) {
     RecordTermination(labels_of_request(), status);
     return RecordRequest(labels_of_request(), status, std::nullopt);
   }

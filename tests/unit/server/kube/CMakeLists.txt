@@ -54,6 +54,7 @@ pintle_test(kube_selection_test
   SOURCES
     controlplane/face_outdated_state_test.cc
     metrics/face_metrics_test.cc
+    metrics/request_outcome_test.cc
     request/registry_test.cc
     response/read_path_model_test.cc
     selection/change_feed_test.cc
