@@ -52,6 +52,7 @@ TEST(Printable, EscapesWhatIsInvisibleOrInvalid) {
     EXPECT_EQ(PrintableFromEscaped(absl::CHexEscape(bytes)), text);
   }
   EXPECT_EQ(PrintableMessage("`я`\x1b"), R"(`я`\x1b)");
+  EXPECT_EQ(PrintableLines("a\n\tb\r\xff\xc2\x9b"), "a\n\tb\\x0d\\xff\\xc2\\x9b");
 }
 
 TEST(Printable, CutsBetweenCharacters) {
