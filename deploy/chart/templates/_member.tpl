@@ -82,6 +82,8 @@ envFrom:
 env:
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: TMPDIR, value: /tmp}
+{{- /* The chart cannot see whether the keyring has a key for the archive. One from release 1.3.0 has none. */}}
+- {name: PINTLE_ARCHIVE_KEY_OPTIONAL, value: "true"}
 {{- /* A backup that is taken in the pod needs the key even if the member has no archive. */}}
 {{- with and (.Values.backup | default dict).url (include "pintle.archiveKeyFile" .) }}
 - {name: PINTLE_ARCHIVE_KEY_FILE, value: {{ quote . }}}

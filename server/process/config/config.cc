@@ -478,10 +478,11 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
     base::AddErrors(errors, read.status());
     if (read.ok()) ApplyKeyring(config, keys.emplace(*std::move(read)));
   }
-  // The chart names the keyring for every installation, since it cannot see whether that has a key.
-  // An upgraded one keeps its archive as it is.
+  // An installer that cannot read the keyring may name it as the archive's key file in any case. A
+  // keyring from before the archive was encrypted has no such key, and then the archive stays as it
+  // is. Without this variable the missing key is an error, since the operator expects encryption.
   if (keys && keys->archive_keys.empty() && config.archive.key_file == config.keyring &&
-      !variables["PINTLE_STATEFUL_SET"].empty())
+      variables["PINTLE_ARCHIVE_KEY_OPTIONAL"] == "true")
     config.archive.key_file.clear();
   if (!config.api_enabled) config.api_listen_urls.clear();
   base::AddErrors(errors, FillInAndCheck(config, !line.config_file.empty()));

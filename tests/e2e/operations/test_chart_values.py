@@ -86,7 +86,7 @@ class ChartValues(unittest.TestCase):
                          'secretRef: {name: "aws", optional: true}', 'secretName: "k", defaultMode: 0440, optional: true',
                          '"s3://b/old","--if-new","--wait-for-members","--at=315360000000"'):
             self.assertIn(expected, text)
-        self.assertEqual(text.count("PINTLE_STATEFUL_SET"), 2)  # without it, a keyring of 1.3.0 stops the restore
+        self.assertEqual(text.count("PINTLE_ARCHIVE_KEY_OPTIONAL"), 2)  # without it, a keyring of 1.3.0 stops the restore
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 
     def test_the_archives_key_is_the_keyrings_unless_another_is_given(self):
@@ -182,7 +182,8 @@ class ChartUpgrade(ClusterTest):
         upgraded = self.stateful_set()
         old, new = (each["template"]["spec"]["containers"][0] for each in (installed, upgraded))
         self.assertRegex(new["image"], ":later$")
-        self.assertEqual([each for each in new["env"] if each["name"] not in ("ETCD_TLS_SAN", "PINTLE_STATEFUL_SET")], old["env"])
+        added = ("ETCD_TLS_SAN", "PINTLE_ARCHIVE_KEY_OPTIONAL", "PINTLE_STATEFUL_SET")
+        self.assertEqual([each for each in new["env"] if each["name"] not in added], old["env"])
         self.assertEqual({**upgraded, "template": None}, {**installed, "template": None})
         self.helm("rollback", "store")
         self.assertEqual(self.stateful_set(), installed)

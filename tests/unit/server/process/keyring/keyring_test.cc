@@ -117,10 +117,10 @@ TEST_F(KeyringTest, RotatesItsArchiveKeyAndKeepsTheOldOne) {
 
 TEST_F(KeyringTest, LeavesOnlyTheChartsArchiveUnencryptedIfItIsFromAnEarlierRelease) {
   Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
-  const auto key_file = [this](const Keyring& own, const std::string& stateful_set = "store") {
+  const auto key_file = [this](const Keyring& own, const std::string& is_optional = "true") {
     const std::string path = Write(ToText(own));
     return ParseCommandLine({"--keyring=" + path, "--archive=/a", "--archive-key-file=" + path},
-                            {"PINTLE_STATEFUL_SET=" + stateful_set})
+                            {"PINTLE_ARCHIVE_KEY_OPTIONAL=" + is_optional})
         .value()
         .config.archive.key_file;
   };
