@@ -151,7 +151,6 @@ class YamlBuilder {
     if (text == "<<" && (type.empty() || type == "merge") && !levels_.empty() &&
         levels_.back().whole.node.is_map() && levels_.back().next == Level::Next::kKey) {
       levels_.back().next = Level::Next::kMerge;
-      if (stream_.merge_key_line == 0) stream_.merge_key_line = line_;
       return absl::OkStatus();
     }
     PINTLE_ASSIGN_OR_RETURN(const YamlNode node, Resolve(type, text));

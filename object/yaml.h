@@ -53,7 +53,6 @@ struct YamlEntry {
 struct YamlStream {
   std::vector<YamlNode> documents;         // an empty one is null
   std::vector<std::string> repeated_keys;  // the first 100: `line 5: key "a" already set in map`
-  int merge_key_line = 0;                  // of the first `<<`, if there is one
   std::unique_ptr<std::pmr::monotonic_buffer_resource> memory;
 
   YamlNode FirstDocument() const;  // that is not empty

@@ -108,7 +108,7 @@ pintle_sources(pintle_server
     salvage/log_replay.cc
     salvage/losses.cc
     salvage/missing_records.cc
-    salvage/previous_release/shared_timelines.cc
+    salvage/shared_timelines.cc
     salvage/salvage.cc
     salvage/salvage_command.cc
     salvage/sources.cc
@@ -128,6 +128,7 @@ pintle_sources(pintle_server
     undo/undo_objects.cc
     undo/undo_report.cc
     upgrade/differences.cc
+    upgrade/level_check.cc
     upgrade/level_command.cc
     upgrade/member_check.cc
     upgrade/store_probe.cc

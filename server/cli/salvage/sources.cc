@@ -11,7 +11,7 @@
 #include "kv/index/index_file.h"
 #include "server/archive/reader/leaves.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/salvage/previous_release/shared_timelines.h"
+#include "server/cli/salvage/shared_timelines.h"
 #include "server/replica/store/index_keeper.h"
 
 namespace pintle::server::cli {

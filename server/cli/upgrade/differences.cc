@@ -8,156 +8,21 @@
 #include "absl/strings/str_split.h"
 #include "base/error_list.h"
 #include "base/small_file.h"
-#include "base/status_macros.h"
 #include "base/text_file.h"
 #include "net/tls/own_issuer.h"
-#include "object/yaml.h"
 #include "re2/re2.h"
 #include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/location.h"
-#include "server/archive/bucket/mount_guard.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/upgrade/store_probe.h"
-#include "server/kube/authentication/claim_expressions.h"
 #include "server/process/config/api_urls.h"
 #include "server/process/config/doubts.h"
 #include "server/process/config/flag_setters.h"
 #include "server/process/keyring/member_certificates.h"
-#include "server/replica/space_report.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 
 namespace pintle::server::cli {
 namespace {
-
-absl::Status FindOpenEtcdPort(const Installation& member) {
-  const Config& config = member.config;
-  if (!config.client_keeps_keyring_ca) return absl::OkStatus();
-  return Obstacle(
-      "--cert-file no longer turns off the keyring's CA, so every https client of the etcd and "
-      "metrics ports needs a certificate from it",
-      absl::StrCat("issue those with `pintle certs --etcd-client`, and set --trusted-ca-file to ",
-                   config.client_tls.trusted_ca_file, ", or to your clients' own CA"));
-}
-
-absl::Status FindApiWithoutClientCa(const Installation& member) {
-  const Config& config = member.config;
-  if (!config.api_keeps_keyring_ca || config.api_listen_urls.empty()) return absl::OkStatus();
-  return Obstacle(
-      "--api-tls-cert-file no longer turns off the keyring's CA, so the API accepts its client "
-      "certificates",
-      "to trust another CA instead, set --api-client-ca-file");
-}
-
-absl::Status FindOpenApiPort(const Installation& member) {
-  const Config& config = member.config;
-  if (config.api.tls.cert_file.empty() || !ApiNeedsEtcdCertificate(config) ||
-      std::ranges::none_of(config.api_listen_urls, &Url::tls))
-    return absl::OkStatus();
-  return Obstacle(
-      "--api-tls-cert-file no longer turns off the etcd port's client authentication for an API "
-      "that has none of its own, so its clients need an etcd client's certificate",
-      "set --api-client-ca-file or another authentication method, or use an http URL on loopback");
-}
-
-absl::Status FindKubeApiServer(const Installation& member, const StoreUse& use) {
-  if (!HasImpliedApi(member.config) || !use.has_kube_apiserver) return absl::OkStatus();
-  return Obstacle(
-      "a kube-apiserver uses this store, so the API that --keyring implies no longer joins the "
-      "Service kubernetes or keeps the default objects",
-      "set api-enabled to false, and delete the pintle:* ClusterRoleBindings; or set it to true if "
-      "both servers are meant to serve the cluster");
-}
-
-// By the quota of the next start, so that raising it is enough.
-absl::Status FindNearlyFullStore(const Installation& member, const StoreUse& use) {
-  const int64_t quota = QuotaOrDefault(member.config.quota_backend_bytes);
-  if (quota < 0) return absl::OkStatus();
-  const double percent = 100.0 * static_cast<double>(use.used_bytes) / static_cast<double>(quota);
-  if (percent < replica::kBlockGrowthPercent) return absl::OkStatus();
-  return Obstacle(absl::StrCat("the store has used ", static_cast<int64_t>(percent),
-                               "% of its quota, and from ", replica::kBlockGrowthPercent,
-                               "% on the Kubernetes kind that grows most is now blocked"),
-                  "raise --quota-backend-bytes, or delete objects and compact");
-}
-
-std::vector<ReadingChange> StoreChangesOf(const Installation& member) {
-  if (!IsMemberRunning(member)) return {};
-  const absl::StatusOr<StoreUse> use = ProbeStore(member);
-  if (!use.ok()) {
-    return {{Obstacle(absl::StrCat("the store was not checked: ", use.status().message()),
-                      absl::StrCat("if it holds Kubernetes objects, make sure that it uses under ",
-                                   replica::kBlockGrowthPercent, "% of its quota")),
-             /*is_harmless=*/true}};
-  }
-  // Without objects under /registry, the store may hold none, or hold them under another prefix.
-  std::vector<ReadingChange> changes = {
-      {FindKubeApiServer(member, *use), /*is_harmless=*/false},
-      {FindNearlyFullStore(member, *use), /*is_harmless=*/!use->has_objects}};
-  std::erase_if(changes, [](const ReadingChange& each) { return each.what.ok(); });
-  return changes;
-}
-
-// A file that cannot be read stops the start, which is reported as such.
-YamlStream YamlOrNothing(const std::string& path) {
-  return ReadYaml(base::ReadTextFile(path).value_or("")).value_or(YamlStream());
-}
-
-// The API's files had merge keys already.
-absl::Status FindMergeKey(const Installation& member) {
-  const int line = YamlOrNothing(member.config_file).merge_key_line;
-  if (line == 0) return absl::OkStatus();
-  return Obstacle(absl::StrCat(member.config_file, ": line ", line,
-                               ": the merge key << was ignored, and now applies"),
-                  "write out the settings that you want, and remove it");
-}
-
-absl::Status FindUnmountedArchive(const Installation& member) {
-  const Config& config = member.config;
-  const std::optional<std::string> directory = archive::DirectoryOf(config.archive.url);
-  if (!config.archive.is_enabled() || !directory) return absl::OkStatus();
-  const absl::Status mounted = archive::MountGuard(*directory, config.data_dir).Check();
-  if (mounted.ok()) return mounted;
-  return Obstacle("nothing is archived underneath a missing mount any more",
-                  std::string(mounted.message()));
-}
-
-absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) {
-  absl::Status found;
-  for (const YamlNode& item : node.items()) base::AddErrors(found, FindIntegerClaimsIn(path, item));
-  for (const YamlEntry& entry : node.entries()) {
-    base::AddErrors(found, FindIntegerClaimsIn(path, entry.value));
-    if ((entry.key != "expression" && entry.key != "valueExpression") ||
-        !kube::TakesClaimForInteger(entry.value.text()))
-      continue;
-    base::AddErrors(
-        found, Obstacle(absl::StrCat(path, ": line ", entry.line,
-                                     ": numbers in claims are now doubles, so this "
-                                     "expression would reject every token if its claim is one"),
-                        "put int() around the claim, or string() if it is not a number"));
-  }
-  return found;
-}
-
-absl::Status FindIntegerClaims(const Installation& member) {
-  const std::string& path = member.config.api.authentication_config;
-  return FindIntegerClaimsIn(path, YamlOrNothing(path).FirstDocument());
-}
-
-absl::Status FindPaddedTokenFields(const Installation& member) {
-  static const LazyRE2 kPadded = {R"(\s*([^#,"][^,"]*,){0,2}[^,"]*[^,"\s]\s+,.*)"};
-  const std::string& path = member.config.api.token_auth_file;
-  const std::vector<std::string> lines =
-      absl::StrSplit(base::ReadTextFile(path).value_or(""), '\n');
-  const auto padded = std::ranges::find_if(lines, [](const std::string& line) {
-    return !line.starts_with('#') && RE2::FullMatch(line, *kPadded);
-  });
-  if (padded == lines.end()) return absl::OkStatus();
-  return Obstacle(
-      absl::StrCat(path, ": line ", padded - lines.begin() + 1,
-                   ": a space before a comma is no longer part of the token or the name"),
-      "remove the spaces, or the line if that token must stay invalid");
-}
 
 absl::Status FindAnonymousClients(const Installation& member) {
   const Config& config = member.config;
@@ -318,13 +183,6 @@ struct ReadingRule {
 };
 
 constexpr ReadingRule kReadingRules[] = {
-    {{1, 3, 0}, FindOpenEtcdPort},
-    {{1, 3, 0}, FindOpenApiPort},
-    {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
-    {{1, 3, 0}, FindMergeKey},
-    {{1, 3, 0}, FindUnmountedArchive},
-    {{1, 3, 0}, FindIntegerClaims},
-    {{1, 3, 0}, FindPaddedTokenFields},
     {{1, 4, 0}, FindArchiveWithoutKeyring, /*is_harmless=*/true},
     {{1, 4, 0}, FindWalInEtcdFiles, /*is_harmless=*/true},
     {{1, 4, 0}, FindIdleKeepAliveFlags, /*is_harmless=*/true},
@@ -356,7 +214,6 @@ std::optional<ReleaseNumber> ParseReleaseNumber(const std::string& text) {
 
 std::vector<ReadingChange> ReadingChangesOf(const Installation& member, ReleaseNumber from) {
   std::vector<ReadingChange> changes;
-  if (from < ReleaseNumber{1, 3, 0}) changes = StoreChangesOf(member);
   for (const ReadingRule& rule : kReadingRules) {
     if (from >= rule.since) continue;
     for (const absl::Status& what : base::ErrorsOf(rule.find(member)))

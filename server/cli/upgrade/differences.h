@@ -13,7 +13,7 @@
 namespace pintle::server::cli {
 
 using ReleaseNumber = std::array<int, 3>;
-// "1.2.0", also within a Debian version such as "1:1.2.0+bookworm".
+// "1.3.0", also within a Debian version such as "1:1.3.0+bookworm".
 std::optional<ReleaseNumber> ParseReleaseNumber(const std::string& text);
 
 struct ReadingChange {
@@ -21,7 +21,7 @@ struct ReadingChange {
   bool is_harmless;   // nothing that works today stops working, so the check still passes
 };
 
-// Those that came after the release `from`.
+// Those that came after the release `from`, and after 1.3.0, whose own check has the earlier ones.
 std::vector<ReadingChange> ReadingChangesOf(const Installation& member, ReleaseNumber from);
 
 }  // namespace pintle::server::cli

@@ -12,10 +12,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_list.h"
 #include "base/status_macros.h"
+#include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/undo/member_api.h"
 #include "server/cli/upgrade/differences.h"
+#include "server/cli/upgrade/level_check.h"
 #include "server/cli/upgrade/member_check.h"
 #include "server/cli/upgrade/store_probe.h"
 #include "server/cli/upgrade/workload_check.h"
@@ -33,6 +35,28 @@ void PrintUpgradeFinding(const char* label, const absl::Status& finding) {
   if (!advice.empty()) Say("  " + advice);
 }
 
+absl::StatusOr<Survey> SurveyRunningCluster(const Installation& member) {
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
+  return SurveyOwnCluster(member, connector);
+}
+
+// A stopped member passes, because an upgrade of all members at once works from any release.
+absl::Status CheckClusterLevel(const Installation& member) {
+  if (!IsMemberRunning(member)) {
+    Say("Feature level not checked: the member is not running.");
+    return absl::OkStatus();
+  }
+  const absl::StatusOr<Survey> survey = SurveyRunningCluster(member);
+  if (!survey.ok() || survey->Newest() == nullptr) {
+    PrintUpgradeFinding("note", Obstacle("the feature level was not checked: no member responds",
+                                         "make sure that `pintle status` shows level 6 or above"));
+    return absl::OkStatus();
+  }
+  const absl::Status allowed = CheckLevelAllowsUpgrade(*survey);
+  if (!allowed.ok()) PrintUpgradeFinding("rejected", allowed);
+  return allowed;
+}
+
 absl::Status CheckMemberSettings(Installation& member, ReleaseNumber from) {
   // The loaders log what the running member has logged already.
   spdlog::set_level(spdlog::level::off);
@@ -46,6 +70,10 @@ absl::Status CheckMemberSettings(Installation& member, ReleaseNumber from) {
   for (const ReadingChange& change : ReadingChangesOf(member, from)) {
     PrintUpgradeFinding(change.is_harmless ? "note" : "changed", change.what);
     if (!change.is_harmless) ++problems;
+  }
+  if (from > ReleaseNumber{} && from < ReleaseNumber{1, 3, 0}) {
+    PrintUpgradeFinding("note", Obstacle("the changes of release 1.3.0 were not checked",
+                                         "run `pintle upgrade check` of that release too"));
   }
   if (problems > 0) {
     return Obstacle(absl::StrCat("this release rejects or reads differently ", problems,
@@ -65,8 +93,8 @@ absl::Status CheckWorkloadsOfMember(const Installation& member) {
   if (member.config.api_listen_urls.empty()) return skip("no Kubernetes API is configured");
   if (!IsMemberRunning(member)) return skip("the member is not running; use --kubeconfig");
   if (HasImpliedApi(member.config)) {
-    const absl::StatusOr<StoreUse> use = ProbeStore(member);
-    if (use.ok() && !use->has_objects) return skip("the store has no Kubernetes objects");
+    const absl::StatusOr<bool> has_objects = StoreHasObjects(member);
+    if (has_objects.ok() && !*has_objects) return skip("the store has no Kubernetes objects");
   }
   if (!HasUsableApi(member)) {
     return Obstacle("the workloads were not checked: the member has no keyring for its API",
@@ -88,11 +116,11 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
   app.add_flag("--skip-workloads", skips_workloads, "Check only the member's settings and files")
       ->excludes(cluster);
   AddOption(app, "--from RELEASE", from,
-            "The release that the member runs, such as 1.2.0 (default: any earlier one)");
+            "The release that the member runs, such as 1.3.0 (default: any earlier one)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   Report()["findings"] = nlohmann::json::array();
   const std::optional<ReleaseNumber> release = ParseReleaseNumber(from);
-  if (!release) return context.UsageError("--from must be a release such as 1.2.0");
+  if (!release) return context.UsageError("--from must be a release such as 1.3.0");
   const bool has_kubeconfig =
       !skips_workloads && (!kubeconfig.empty() ||
                            (!context.member.names_one() && !VariableOrEmpty("KUBECONFIG").empty()));
@@ -107,6 +135,7 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
   absl::Status settings;
   if (member.ok()) {
     settings = CheckMemberSettings(*member, *release);
+    settings.Update(CheckClusterLevel(*member));
   } else {
     Say(absl::StrCat("Settings not checked: ", member.status().message(), "."));
   }

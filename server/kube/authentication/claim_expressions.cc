@@ -115,69 +115,7 @@ bool NodeSelectsClaim(const cel::Node& node, std::string_view name) {
       node.children, [name](const cel::Node& child) { return NodeSelectsClaim(child, name); });
 }
 
-using ClaimNames = std::vector<std::string>;  // "claims", and the variables that range over claims
-
-// A claim, a part of one, or the result of arithmetic on such.
-bool IsOfClaims(const cel::Node& node, const ClaimNames& names) {
-  if (node.op == cel::Op::kIdentifier) return std::ranges::count(names, node.name) > 0;
-  if (node.op == cel::Op::kConditional)
-    return IsOfClaims(node.children[1], names) || IsOfClaims(node.children[2], names);
-  if (node.op == cel::Op::kCall && !node.name.starts_with('_') && node.name != "orValue")
-    return false;
-  return !node.children.empty() && IsOfClaims(node.children[0], names);
-}
-
-bool FormatTakesClaimForInteger(std::string_view format, std::span<const cel::Node> values,
-                                const ClaimNames& names) {
-  for (size_t at = format.find('%'); at < format.size() - 1 && !values.empty();
-       at = format.find('%', at + 2)) {
-    const char verb = format[at + 1];
-    if (verb == '%') continue;
-    if ((verb == 'd' || verb == 'o' || verb == 'b') && IsOfClaims(values.front(), names))
-      return true;
-    values = values.subspan(1);
-  }
-  return false;
-}
-
-bool CallTakesClaimForInteger(const cel::Node& call, const ClaimNames& names) {
-  const auto is_named = [&](std::initializer_list<std::string_view> any) {
-    return std::ranges::count(any, call.name) > 0;
-  };
-  const auto is_claim = [&](const cel::Node& each) { return IsOfClaims(each, names); };
-  const auto is_integer = [](const cel::Node& each) {
-    if (each.op == cel::Op::kCall) return each.name == "int" || each.name == "size";
-    return each.constant && each.constant->kind() == cel::Kind::kInt;
-  };
-  const std::span<const cel::Node> all = call.children;
-  const auto arguments = all.subspan(call.is_method ? 1 : 0);
-  if (is_named({"_%_", "timestamp", "substring", "charAt", "slice"}))
-    return std::ranges::any_of(arguments, is_claim);
-  if (is_named({"format"}) && all.size() == 2 && all[0].constant &&
-      all[0].constant->kind() == cel::Kind::kString) {
-    return FormatTakesClaimForInteger(all[0].constant->text(), all[1].children, names);
-  }
-  return is_named({"_+_", "_-_", "_*_", "_/_"}) && std::ranges::any_of(all, is_claim) &&
-         std::ranges::any_of(all, is_integer);
-}
-
-bool NodeTakesClaimForInteger(const cel::Node& node, ClaimNames names) {
-  if (node.op == cel::Op::kCall && CallTakesClaimForInteger(node, names)) return true;
-  // Of two variables, the first is an index or a key.
-  if (node.op == cel::Op::kMacro && IsOfClaims(node, names)) names.push_back(node.names.back());
-  return std::ranges::any_of(node.children, [&](const cel::Node& child) {
-    return NodeTakesClaimForInteger(child, names);
-  });
-}
-
 }  // namespace
-
-bool TakesClaimForInteger(std::string_view expression) {
-  std::vector<cel::Token> tokens;
-  cel::Node root;
-  return !cel::Tokenize(expression, tokens) && !cel::Parse(tokens, root) &&
-         NodeTakesClaimForInteger(root, {"claims"});
-}
 
 bool SelectsClaim(std::string_view expression, std::string_view name) {
   std::vector<cel::Token> tokens;

@@ -36,8 +36,4 @@ class ClaimExpressions {
 // Whether the expression has claims.NAME, claims.?NAME or has(claims.NAME).
 bool SelectsClaim(std::string_view expression, std::string_view name);
 
-// Whether it computes with a claim and an integer, as in `claims.exp - 60`. That fails when it is
-// evaluated, because the claim is a double.
-bool TakesClaimForInteger(std::string_view expression);
-
 }  // namespace pintle::server::kube

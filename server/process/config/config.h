@@ -141,9 +141,6 @@ struct Config {
   // False: no list of initial members has this one, and initial_cluster has only been given it.
   bool is_listed = true;
   std::vector<std::string> join_peer_urls;  // the cluster's, when this member joined it
-  // The port has the operator's certificate, and no CA was given for it.
-  bool client_keeps_keyring_ca = false;
-  bool api_keeps_keyring_ca = false;
 
   // The façade. Empty: not served.
   std::vector<Url> api_listen_urls;

@@ -41,14 +41,11 @@ bool KeepsMemberList(const Config& config, const keyring::Keyring& keyring) {
 }
 
 // An operator's own certificate replaces only the pair: without a CA, a port lets everybody in.
-// Returns whether such a certificate stands beside the keyring's CA.
-bool UsePair(net::TlsOptions& tls, const std::string& stem) {
-  const bool lacks_ca = tls.trusted_ca_file.empty();
-  if (lacks_ca) tls.trusted_ca_file = stem + "-ca.crt";
-  if (!tls.cert_file.empty()) return lacks_ca;
+void UsePair(net::TlsOptions& tls, const std::string& stem) {
+  if (tls.trusted_ca_file.empty()) tls.trusted_ca_file = stem + "-ca.crt";
+  if (!tls.cert_file.empty()) return;
   tls.cert_file = stem + ".crt";
   tls.key_file = stem + ".key";
-  return false;
 }
 
 void UsePeerPair(Config& config, const std::string& stem) {
@@ -175,9 +172,9 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
 void UseKeyringCertificates(Config& config) {
   if (config.keyring.empty()) return;
   const std::string folder = keyring::CertificateFolder(config.data_dir);
-  config.client_keeps_keyring_ca = UsePair(config.client_tls, folder + "/etcd");
+  UsePair(config.client_tls, folder + "/etcd");
   UsePeerPair(config, folder + "/etcd");
-  config.api_keeps_keyring_ca = UsePair(config.api.tls, folder + "/kubernetes");
+  UsePair(config.api.tls, folder + "/kubernetes");
   ApiConfig& api = config.api;
   if (api.kubelet_client_certificate.empty()) {
     api.kubelet_client_certificate = folder + "/kubelet-client.crt";

@@ -89,11 +89,6 @@ class UpgradeCheckTest(unittest.TestCase):
         self.start("unshare", "--mount", "sh", "-c", f'mount --bind {real} {inside} && exec "$@"', "sh")
         self.check(0, f"--data-dir={self.directory}/data", "--skip-workloads")
 
-    def test_a_token_that_a_space_made_invalid(self):
-        (self.directory / "tokens").write_text('# token , user\na, ann,1,"one , two"\nb ,bea,2\n')
-        self.configure("api-token-auth-file: tokens")
-        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "tokens: line 3: a space")
-
     def test_always_allow_and_anonymous_requests(self):
         lines = ("api-authorization-mode: AlwaysAllow", "api-listen-url: https://127.0.0.1:6443")
         self.configure(*lines)
@@ -161,29 +156,14 @@ class UpgradeCheckTest(unittest.TestCase):
             self.configure(line, "initial-advertise-peer-urls: " + own)
             self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "rejected", error)
 
-    def test_a_changed_meaning_counts_until_it_is_settled_or_older_than_the_member(self):
-        pair = self.own_certificate()
-        self.configure("client-transport-security: " + json.dumps(pair))
+    def test_a_changed_meaning_counts_until_it_is_older_than_the_member(self):
+        self.configure("archive: None")
         printed = self.check(1, "--config-file=pintle.yaml", "--from=1:1.2.0+local")
-        self.assert_findings(printed, "changed", "--cert-file")
-        self.check(0, "--config-file=pintle.yaml", "--from=1.3.0.local")
+        self.assert_findings(printed, "changed", "was a directory")
+        self.assertIn("the changes of release 1.3.0 were not checked", printed)
+        self.assertNotIn("were not checked", self.check(1, "--config-file=pintle.yaml", "--from=1.3.0.local"))
+        self.check(0, "--config-file=pintle.yaml", "--from=1.4.0")
         self.check(2, "--config-file=pintle.yaml", "--from=new")
-        advised = re.search(r"set --trusted-ca-file to (\S+),", printed)[1]
-        self.configure("client-transport-security: " + json.dumps({**pair, "trusted-ca-file": advised}))
-        self.check(0, "--config-file=pintle.yaml")
-
-    def test_a_merge_key_counts_only_in_the_file_that_ignored_it(self):
-        (self.directory / "webhook").write_text("clusters:\n- cluster:\n    <<: {server: 'https://127.0.0.1:1'}\n")
-        self.configure("<<: {max-txn-ops: 5}", "api-authentication-token-webhook-config-file: webhook")
-        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "pintle.yaml: line 3: the merge key")
-
-    def test_an_archive_whose_mount_is_missing(self):
-        point, note = self.directory / "mount", self.directory / "data/fixtures/archive-mount"
-        self.configure(f"archive: {point}/archive")
-        self.check(0, "--config-file=pintle.yaml")
-        note.parent.mkdir(parents=True)
-        note.write_text(f"{point}/archive\n{point}\n")
-        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "missing mount")
 
     def test_an_archive_without_a_keyring_and_a_wal_among_etcds_files(self):
         flags = ["--", "--data-dir=migrated", "--wal-dir=migrated/member/wal"]
@@ -199,13 +179,6 @@ class UpgradeCheckTest(unittest.TestCase):
         self.assert_findings(self.check(1, *flags, "--name=other", "--listen-peer-urls=https://127.0.0.1:2390"), "rejected",
                              "a cluster of its own")
 
-    def test_the_apis_own_certificate(self):
-        pair = self.own_certificate()
-        api = ["--api-tls-cert-file=" + pair["cert-file"], "--api-tls-private-key-file=" + pair["key-file"],
-               "--api-listen-url=https://127.0.0.1:6443"]
-        self.assert_findings(self.check(0, "--", "--keyring=m1.keyring", *api), "note", "--api-tls-cert-file")
-        self.assert_findings(self.check(1, "--", "--trusted-ca-file=own/ca.pem", *api), "changed", "--api-tls-cert-file")
-
     def test_it_writes_no_file_of_a_stopped_member(self):
         self.configure("api-audit-log-path: audit/log", "archive: archive", "archive-key-file: key")
         (self.directory / "key").write_text(encoded("k" * 32) + "\n")
@@ -214,35 +187,17 @@ class UpgradeCheckTest(unittest.TestCase):
         self.assertIn("no Kubernetes API", self.check(0, "--", "--auto-tls", "--peer-auto-tls"))
         self.assertEqual((files_in(self.directory), os.listdir(self.directory)), before)
 
-    def test_it_creates_no_objects_in_a_plain_store_and_reports_a_kube_apiserver(self):
+    def test_it_creates_no_objects_in_a_plain_store(self):
         self.start()
         self.assertIn("no Kubernetes objects", self.check(0, "--config-file=pintle.yaml"))
         self.assertEqual(self.store.must("kv/range", {"key": encoded("k")})["header"]["revision"], "1")
-        self.store.put("/registry/masterleases/10.0.0.9", b"k8s\0")
-        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "a kube-apiserver uses this store")
-        self.configure("api-enabled: false")
-        self.check(0, "--config-file=pintle.yaml")
 
-    def test_a_kubernetes_store_that_is_nearly_full(self):
-        self.start()
-        self.store.put("/large", "x" * 900_000)
-        flags = "--config-file=pintle.yaml", "--skip-workloads"
-        self.configure("quota-backend-bytes: 1000000")
-        # The objects may be under another prefix.
-        self.assert_findings(self.check(0, *flags), "note", "used 90% of its quota")
-        self.store.put("/registry/namespaces/default", b"k8s\0")
-        self.assert_findings(self.check(1, *flags), "changed", "used 90% of its quota")
-        self.check(0, *flags, "--from=1.3.0")
-        for quota in (1_100_000, 0, -1):
-            self.configure(f"quota-backend-bytes: {quota}")
-            self.check(0, *flags)
-
-    def test_a_store_that_cannot_be_read(self):
+    def test_a_member_that_cannot_be_asked(self):
         self.start()
         pintle("certs", "m1=127.0.0.1", "--out=other", cwd=self.directory)
         self.config.write_text("keyring: other/m1.keyring\ndata-dir: data\n")
         done = pintle("upgrade", "check", "--config-file=pintle.yaml", "--skip-workloads", check=False, cwd=self.directory)
-        self.assert_findings(done.stdout, "note", "the store was not checked")
+        self.assert_findings(done.stdout, "note", "the feature level was not checked")
 
     def test_it_checks_the_workloads_of_a_control_plane(self):
         self.configure("api-enabled: true")

@@ -49,7 +49,6 @@ TEST(YamlReader, OnlyAMergedKeyMayBeSetAgain) {
   EXPECT_TRUE(root["b"].Find("m")->is_merged);
   EXPECT_EQ(root["c"]["k"].text(), "1");
   EXPECT_THAT(stream.repeated_keys, ::testing::ElementsAre("line 1: key \"k\" already set in map"));
-  EXPECT_EQ(stream.merge_key_line, 2);
 }
 
 TEST(YamlReader, EveryErrorBeginsWithItsLine) {

@@ -1,3 +1,3 @@
 pintle_test(cli_test
-  SOURCES inspect_test.cc
+  SOURCES inspect_test.cc level_check_test.cc
   DEPS pintle_server)

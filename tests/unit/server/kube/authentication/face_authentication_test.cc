@@ -440,17 +440,6 @@ TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
   EXPECT_TRUE(holds("claims['a-b']['c.d'][0]['e/f'] == true"));
   EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600.0"));
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 3600")) << "a claim is a double";
-  for (const char* text : {"claims.exp <= claims.iat + 3600", "claims.exp - claims.iat - 1 > 0",
-                           "2 * claims.?a.orValue(0) > 1", "claims.a % claims.b == 0",
-                           "timestamp(claims.iat) > timestamp(0)", "claims.a.all(n, n * 2 > 3)",
-                           "claims.sub.charAt(claims.a) == 'n'", "'%d'.format([claims.a]) == '5'"})
-    EXPECT_TRUE(TakesClaimForInteger(text)) << text;
-  for (const char* text :
-       {"claims.iat + 3600.0 > 0", "claims.exp - claims.iat <= 3600", "int(claims.a) + 1 > 0",
-        "claims.a.size() - 1 > 0", "claims.a + ':'", "claims.sub.substring(1)",
-        "claims.a.all(i, n, i + 1 > 0)", "'%s'.format([claims.a])", "timestamp(string(claims.a))",
-        "claims.sub.substring(has(claims.a) ? 4 : 0)", "'%s-%d'.format([claims.sub, 1])"})
-    EXPECT_FALSE(TakesClaimForInteger(text)) << text;
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 10.0"));
   EXPECT_TRUE(SelectsClaim("claims.?email.orValue('')", "email"));
   EXPECT_FALSE(SelectsClaim("claims.emails[0] + 'claims.email'", "email"));

@@ -1,4 +1,4 @@
-#include "server/cli/salvage/previous_release/shared_timelines.h"
+#include "server/cli/salvage/shared_timelines.h"
 
 #include <algorithm>
 #include <cstdint>
