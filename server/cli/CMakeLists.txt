@@ -3,15 +3,18 @@ pintle_sources(pintle_process COLD command/serve.cc)
 
 pintle_sources(pintle_server
   COLD
+    backup/backup_retention.cc
     backup/new_member.cc
     backup/pruning.cc
     backup/restore.cc
+    backup/restore_rules.cc
     backup/save.cc
     backup/snapshot_command.cc
     certs/api_keyring.cc
     certs/certs_command.cc
     certs/join_command.cc
     chart/chart_command.cc
+    chart/pod_restore_rules.cc
     chart/restore_command.cc
     client/client.cc
     client/connector.cc
@@ -24,6 +27,7 @@ pintle_sources(pintle_server
     cluster/cluster_search.cc
     cluster/machine_files.cc
     cluster/setup.cc
+    cluster/setup_rules.cc
     cluster/tokens.cc
     command/context.cc
     commands.cc
@@ -56,13 +60,17 @@ pintle_sources(pintle_server
     inspect/inspect_store.cc
     inspect/inspect_wal.cc
     member/archive_lead.cc
+    member/archive_lead_rules.cc
     member/cluster_changes.cc
     member/join.cc
     member/joiner.cc
     member/member_command.cc
+    member/membership_rules.cc
     member/move.cc
     member/own_writes.cc
+    member/pod_rules.cc
     member/recover.cc
+    member/recovery_rules.cc
     member/remove.cc
     member/resume.cc
     member/run_command.cc
@@ -78,6 +86,8 @@ pintle_sources(pintle_server
     migrate/etcd/comparison.cc
     migrate/etcd/coordinator.cc
     migrate/etcd/etcd_access.cc
+    migrate/etcd/etcd_agreement.cc
+    migrate/etcd/etcd_state.cc
     migrate/etcd/own_endpoint.cc
     migrate/etcd/preflight.cc
     migrate/etcd/setting_differences.cc
@@ -111,6 +121,7 @@ pintle_sources(pintle_server
     salvage/shared_timelines.cc
     salvage/salvage.cc
     salvage/salvage_command.cc
+    salvage/source_rules.cc
     salvage/sources.cc
     salvage/damaged_member.cc
     status/machine_findings.cc

@@ -11,6 +11,7 @@
 #include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/archive/reader/own_series.h"
+#include "server/cli/backup/restore_rules.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/past/backup_place.h"
@@ -28,9 +29,7 @@ namespace {
 bool HasNeverRun(const Installation& installation, const Connector& connector) {
   if (IdentityOf(installation.config)) return false;
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
-  if (!survey.ok()) return true;
-  const MemberReport* own = survey->FindByUrls(installation.config.initial_advertise_peer_urls);
-  return own != nullptr && !own->has_started() && !own->member.promotes_itself;
+  return !survey.ok() || AwaitsFirstStart(*survey, installation.config.initial_advertise_peer_urls);
 }
 
 }  // namespace
@@ -121,17 +120,7 @@ absl::Status CheckRestoreIsFirst(const Installation& installation, const Restore
   }
   const auto series =
       archive::FindOwnSeries(*archiving.files, SettingsIdsOf(installation.config), state);
-  if (!series.ok()) {
-    return RefuseLosses(
-        {{absl::StrCat("the archive may have later writes of this cluster, but cannot be read: ",
-                       series.status().message()),
-          "Create its bucket, or mount its directory."}});
-  }
-  if (!*series) return absl::OkStatus();
-  return RefuseLosses({{absl::StrCat("the archive has later writes of this cluster than ",
-                                     request.name, ", in the series ", **series),
-                        "To keep them, restore the last revision that `pintle archive list` shows "
-                        "for that series."}});
+  return CheckArchiveHasNoLaterWrites(series, request.name);
 }
 
 }  // namespace pintle::server::cli

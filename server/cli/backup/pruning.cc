@@ -41,28 +41,6 @@ class FileOfBytes final : public storage::File {
   const archive::ByteSource bytes_;
 };
 
-enum class Kinship : uint8_t {
-  kForeign,     // another cluster's, or from before a restore, a recovery or a rolled-back disk
-  kSuperseded,  // the other backup has all its writes
-  kAhead,       // it continues the other one
-};
-
-// A clone that was restored from a backup looks like a restore of the original. So nothing from
-// before the timeline counts as this cluster's.
-Kinship KinshipOf(const BackupLineage& backup, const BackupLineage& own) {
-  const backup::BackupOrigin& a = backup.origin;
-  const backup::BackupOrigin& b = own.origin;
-  if (a.cluster_id != b.cluster_id || a.timeline.id != b.timeline.id) return Kinship::kForeign;
-  const replica::Relation relation = replica::Compare(a.epochs, b.epochs);
-  if (relation.is_one_history())
-    return relation.is_within() ? Kinship::kSuperseded : Kinship::kAhead;
-  // Below feature level 6, or after very many elections, only the data directories tell.
-  if (relation.kind == replica::Relation::Kind::kFork ||
-      std::ranges::find_first_of(a.data_dirs, b.data_dirs) == a.data_dirs.end())
-    return Kinship::kForeign;
-  return backup.index <= own.index ? Kinship::kSuperseded : Kinship::kAhead;
-}
-
 class StampedFiles {
  public:
   StampedFiles(const BackupPlace& place, bool dry_run) : place_(place), dry_run_(dry_run) {
@@ -131,7 +109,7 @@ absl::Status KeepNewest(
     Warn("no older backup was deleted, since etcd's backups do not say whose they are");
     return absl::OkStatus();
   }
-  size_t kept = 1;
+  BackupRetention retention(place.name, **own, count);
   size_t foreign = 0;
   for (const std::string& name : names) {
     PINTLE_RETURN_IF_ERROR(place.CheckNotInterrupted());
@@ -141,12 +119,9 @@ absl::Status KeepNewest(
         Warn(absl::StrCat(name, " is kept, since it cannot be read: ", other.status().message()));
       continue;
     }
-    const Kinship kinship = *other ? KinshipOf(**other, **own) : Kinship::kForeign;
-    if (kinship == Kinship::kForeign) {
-      ++foreign;
-    } else if (++kept > count && name < place.name && kinship == Kinship::kSuperseded) {
-      PINTLE_RETURN_IF_ERROR(files.Delete(name));
-    }
+    const BackupRetention::Fate fate = retention.DecideNext(name, *other);
+    if (fate == BackupRetention::Fate::kForeign) ++foreign;
+    if (fate == BackupRetention::Fate::kDeleted) PINTLE_RETURN_IF_ERROR(files.Delete(name));
   }
   if (foreign > 0)
     Say(absl::StrCat("Backups of other clusters or earlier histories are kept: ", foreign));

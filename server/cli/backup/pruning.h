@@ -3,20 +3,14 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "server/cli/backup/backup_retention.h"
 #include "server/cli/past/backup_place.h"
-#include "server/convert/backup/origin.h"
 
 namespace pintle::server::cli {
-
-struct BackupLineage {
-  backup::BackupOrigin origin;
-  uint64_t index = 0;  // of its last log entry
-};
 
 // Of the backup `name` in the place's directory. It reads only a few pages. nullopt: the file does
 // not say, as etcd's do not.

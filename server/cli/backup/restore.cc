@@ -15,6 +15,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/cli/backup/restore_rules.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
@@ -34,7 +35,6 @@
 namespace pintle::server::cli {
 namespace {
 
-// Members that are restored with different lists do not form a cluster.
 absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector,
                                 const Config& restored) {
   absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
@@ -45,22 +45,10 @@ absl::Status CheckListIsCurrent(const Installation& installation, const Connecto
     std::erase_if(urls, [](const std::string& url) { return !url.starts_with("https:"); });
     survey = TakeSurvey(connector, urls, 0);
   }
-  if (!survey.ok() || !survey->HasQuorum()) return absl::OkStatus();
-  for (const MemberReport& report : survey->members) {
-    const auto is_listed = [&](const InitialMember& listed) {
-      return std::ranges::is_permutation(listed.peer_urls, report.member.peer_urls);
-    };
-    const auto identity = IdentityOf(installation.config);
-    const bool own =
-        survey->members.size() == 1 &&
-        (!installation.keyring || (identity && survey->FindByData(*identity) != nullptr));
-    if (own || std::ranges::any_of(restored.initial_cluster, is_listed)) continue;
-    return Obstacle(absl::StrCat("the running cluster has the member ", report.label(),
-                                 ", which the restored cluster would not have"),
-                    "Stop all members first. If another machine has been restored alone, run "
-                    "`pintle member add` here instead.");
-  }
-  return absl::OkStatus();
+  if (!survey.ok()) return absl::OkStatus();
+  return CheckNoRunningMemberIsLeftOut(*survey, restored.initial_cluster,
+                                       installation.keyring.has_value(),
+                                       IdentityOf(installation.config));
 }
 
 // The member as it is restored. `record` is set if it is alone and has no list that says so.
@@ -70,33 +58,23 @@ absl::StatusOr<Config> RestoredConfig(const Installation& installation,
   Config config = installation.config;
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
   const bool lacks_list = !config.is_listed && installation.keyring->is_shared();
-  if (!lacks_list && !request.alone) {
-    if (!request.address.empty()) return absl::InvalidArgumentError("--address needs --alone");
-    if (config.is_listed) return config;
-    return Obstacle(
-        absl::StrCat("the keyring does not list the members that ", config.name, " has had"),
-        "Restore one member with --alone, and run `pintle member add` on the others.");
+  const RestoreScope scope{.lacks_list = lacks_list,
+                           .is_asked_alone = request.alone,
+                           .has_address = !request.address.empty()};
+  if (!scope.is_alone()) {
+    PINTLE_RETURN_IF_ERROR(CheckMayRestoreWithOthers(config, scope));
+    return config;
   }
   PINTLE_ASSIGN_OR_RETURN(const std::optional<JoinRecord> earlier, ReadJoinRecord(config));
   record = earlier.value_or(JoinRecord());
-  // Members that are each restored alone are separate clusters, so by default only one may be.
   std::vector<std::string> members = NotedPeerUrls(config);
   if (members.empty()) members = record->peer_urls;
-  const auto first = std::ranges::min_element(members);
-  if (!request.alone && first != members.end() && *first < config.initial_advertise_peer_urls[0]) {
-    return Obstacle("only one member is restored, and the others join it",
-                    absl::StrCat("Restore the member at ", *first,
-                                 ", and run `pintle member add` "
-                                 "here. To restore this one instead, add --alone."));
-  }
+  PINTLE_RETURN_IF_ERROR(CheckMayRestoreAlone(config, scope, members, !record->hosts.empty()));
   record->peer_urls.clear();
   if (!request.address.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(request.address));
     record = RecordOf(installation, own.first, own.second);
     PINTLE_ASSIGN_OR_RETURN(config, ConfigWith(installation, *record));
-  } else if (lacks_list && record->hosts.empty()) {
-    return Obstacle("this machine has not been a member, so its address is unknown",
-                    "Give it with --address.");
   }
   config.initial_cluster = {{config.name, config.initial_advertise_peer_urls}};
   return config;
@@ -124,39 +102,16 @@ absl::Status CheckFreeSpace(const Installation& installation, storage::FileSyste
                   "current data away.");
 }
 
-// The raise by the clock may stay below what this machine's data has used. After a burst of writes,
-// the clock soon catches up; after a restore with --bump-revision, it does not.
 void PlanForUsedRevisions(int64_t used, int64_t of_backup, int64_t bump, Plan& plan) {
-  constexpr absl::Duration kMaxWait = absl::Minutes(1);
-  const absl::Time now = absl::Now();
-  if (used < replica::RaisedRevision(of_backup + bump, now)) return;
-  if (used >= replica::RaisedRevision(of_backup + bump, now + kMaxWait)) {
-    plan.losses.push_back(
-        {absl::StrCat("this machine's data has revision ", used,
-                      ", which the restored cluster will not reach, so watches that resume would "
-                      "miss writes"),
-         absl::StrCat("Restore every member with --bump-revision=", used - of_backup,
-                      " --mark-compacted.")});
-    return;
-  }
+  const UsedRevisions revisions = CompareUsedRevisions(used, of_backup + bump, absl::Now());
+  if (revisions == UsedRevisions::kPassed) return;
+  if (revisions == UsedRevisions::kOutOfReach)
+    return plan.losses.push_back(LossOfUsedRevisions(used, of_backup));
   plan.steps.push_back({"wait until the clock has passed the revisions in use", [=] {
                           while (replica::RaisedRevision(of_backup + bump, absl::Now()) <= used)
                             absl::SleepFor(absl::Milliseconds(100));
                           return absl::OkStatus();
                         }});
-}
-
-// A member that runs without a quorum passes CheckListIsCurrent.
-void PlanForNewerMembers(const Installation& installation, const Connector& connector,
-                         const Successor& successor, Plan& plan) {
-  const Survey survey = SurveyOwnCluster(installation, connector).value_or(Survey());
-  const MemberReport* own = survey.FindByUrls(installation.config.initial_advertise_peer_urls);
-  for (const MemberReport& report : survey.members) {
-    if (&report == own || report.details() == nullptr) continue;
-    const int64_t writes =
-        WritesAfterLatest(successor, report.details()->timeline_status.epochs.chain);
-    if (writes > 0) plan.losses.push_back(LossOfLatest(report.label(), writes));
-  }
 }
 
 absl::Status PlanReplacedData(const Installation& installation, const Connector& connector,
@@ -171,7 +126,10 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
     successor.epochs = origin->epochs;
     successor.timelines.lineage = origin->timeline.LineageAt(status.revision);
   }
-  if (request.is_latest) PlanForNewerMembers(installation, connector, successor, plan);
+  if (request.is_latest) {
+    NoteNewerMembers(SurveyOwnCluster(installation, connector).value_or(Survey()),
+                     installation.config.initial_advertise_peer_urls, successor, plan);
+  }
   PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanStopAndSave(installation, connector, successor,
                                                               request.saves_backup, plan));
   if (!request.raises_revision) return absl::OkStatus();

@@ -17,6 +17,7 @@
 #include "server/archive/format/listing.h"
 #include "server/archive/writer/archiver.h"
 #include "server/cli/backup/new_member.h"
+#include "server/cli/chart/pod_restore_rules.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
@@ -30,12 +31,6 @@
 
 namespace pintle::server::cli {
 namespace {
-
-std::string RestoreIdOf(const MemberReport& report) {
-  if (report.details() == nullptr) return "";
-  const auto found = report.details()->settings.find("restore-id");
-  return found == report.details()->settings.end() ? "" : found->second;
-}
 
 // It also answers the kubelet's probes, on another thread.
 class PodRestore final : public net::HttpHandler {
@@ -71,12 +66,10 @@ class PodRestore final : public net::HttpHandler {
   }
 
  private:
-  static bool Serves(const MemberReport& each) { return each.responds && !each.awaits_restore(); }
-
   absl::Status TryRequested() {
     // The first export shows that the request can be met, before another member is stopped for it.
     // It is repeated, since the archive's newest state changes until they all have stopped.
-    const bool others_serve = std::ranges::any_of(survey_.members, Serves);
+    const bool others_serve = AnyMemberServes(survey_);
     PINTLE_RETURN_IF_ERROR(Export(requested_, others_serve ? "trial" : "final"));
     // A StatefulSet replaces the next pod only once this one is ready. It ends with the first.
     is_ready_ = config_.name != config_.initial_cluster[0].name;
@@ -86,9 +79,7 @@ class PodRestore final : public net::HttpHandler {
 
   // A member starts with the ID in its settings only after the restore, and archives a hash of it.
   absl::StatusOr<bool> HasRequestRun() {
-    for (const MemberReport& report : survey_.members) {
-      if (Serves(report) && RestoreIdOf(report) == config_.restore_id) return true;
-    }
+    if (ServesAfterRestore(survey_, config_.restore_id)) return true;
     if (!config_.archive.is_enabled()) return false;
     PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths, EndsOfSeries());
     // The series goes on without the hash once the ID has left the values.
@@ -114,7 +105,7 @@ class PodRestore final : public net::HttpHandler {
   }
 
   absl::Status TryAutomatic() {
-    if (std::ranges::any_of(survey_.members, Serves)) return absl::OkStatus();
+    if (AnyMemberServes(survey_)) return absl::OkStatus();
     PINTLE_ASSIGN_OR_RETURN(auto ends, EndsOfSeries());
     if (ends.empty()) return absl::OkStatus();  // the founding lists it again
     if (ends != ends_) {
@@ -187,8 +178,7 @@ class PodRestore final : public net::HttpHandler {
 
   absl::Status RestoreIfAllAgree() {
     const bool accepts_loss = requested_.context.run.accepts_loss;
-    const std::string proposal =
-        absl::StrCat(state_, " ", config_.restore_id, accepts_loss ? ", accepting a loss" : "");
+    const std::string proposal = RestoreProposal(state_, config_.restore_id, accepts_loss);
     if (port_ == nullptr) {
       PINTLE_RETURN_IF_ERROR(KeepCertificates(config_));
       PINTLE_ASSIGN_OR_RETURN(const TlsPolicies tls, MakeTlsPolicies(config_));
@@ -197,20 +187,15 @@ class PodRestore final : public net::HttpHandler {
       PINTLE_RETURN_IF_ERROR(port->Listen());
       port_ = std::move(port);
     }
-    for (const InitialMember& other : config_.initial_cluster) {
-      const MemberReport* report = survey_.FindByUrls(other.peer_urls);
-      const bool has_restored = report != nullptr && report->awaits_restore() &&
-                                RestoreIdOf(*report) == config_.restore_id;
-      if (other.name == config_.name || has_restored) continue;
+    for (const InitialMember& other : MembersThatMustAgree(config_, survey_)) {
       Client client(net::EndpointOf(replica::PeerAddressesOf(other.peer_urls).front(),
                                     connector_.peer_tls()));
       const auto page = client.Send({.target = replica::FounderPort::kProposalPath});
-      if (!page.ok() || page->status != 200)
-        return absl::UnavailableError(absl::StrCat("waiting for ", other.name, " to agree"));
-      if (page->body == proposal) continue;
-      DropExport();
-      return absl::AbortedError(
-          absl::StrCat(other.name, " would restore ", page->body, ", but this member ", proposal));
+      std::optional<std::string> theirs;
+      if (page.ok() && page->status == 200) theirs = page->body;
+      const absl::Status agrees = CheckProposalsAgree(proposal, other.name, theirs);
+      if (absl::IsAborted(agrees)) DropExport();  // the archive may have changed since
+      PINTLE_RETURN_IF_ERROR(agrees);
     }
     is_ready_ = false;
     PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanRestore(installation_, connector_, request_));

@@ -1,21 +1,18 @@
 #include "server/cli/cluster/cluster_search.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "base/advice.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "net/tls/memory_file.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/cluster/machine_files.h"
+#include "server/cli/cluster/setup_rules.h"
 #include "server/cli/host/data_files.h"
 #include "server/process/config/keyring_config.h"
 #include "server/process/logging/logging.h"
@@ -25,9 +22,6 @@
 
 namespace pintle::server::cli {
 namespace {
-
-// A new cluster gets its token a moment after its first start.
-constexpr absl::Duration kTokenStoredWithin = absl::Seconds(10);
 
 replica::PeerAddress PeerAddressAt(const std::string& host) {
   return replica::PeerAddressesOf({PeerUrlOf(host)}).front();
@@ -78,16 +72,6 @@ absl::StatusOr<keyring::JoinOffer> AskForOffer(const std::string& host, const st
   return keyring::ParseJoinOffer(text);
 }
 
-absl::Status GiveUp(const std::string& reasons, bool is_rejected) {
-  return base::WithAdvice(
-      absl::UnavailableError(is_rejected ? reasons : "gave up waiting: " + reasons),
-      is_rejected
-          ? "The token has expired, was revoked, or is another cluster's. Run `pintle token "
-            "create` on a member for a new one."
-          : "Check that port 2380 of those machines can be reached, and that Pintle or "
-            "`pintle cluster` runs there. Then run this command again.");
-}
-
 }  // namespace
 
 std::vector<std::string> PeerUrlsOf(const std::vector<std::string>& hosts) {
@@ -108,31 +92,22 @@ absl::StatusOr<FoundCluster> SearchCluster(const Installation& machine, const Se
   const bool has_data = is_member || HasDataOfCluster(machine.config);
   std::optional<WaitingPort> port;
   WaitingReason waiting;
-  std::set<std::string> may_be_starting;
+  SearchRounds rounds(request.may_create);
   for (const absl::Time began = base::MonotonicNow();; absl::SleepFor(absl::Milliseconds(300))) {
     if (machine.keyring && TakeSurvey(connector, PeerUrlsOf(request.others), 0).ok())
       return FoundCluster{.exists = true};
-    std::set<std::string>
-        without_data;  // by their own word, since two addresses may be one machine
-    std::map<std::string, std::string> reasons;
-    bool is_rejected = false, may_change = false;
+    std::vector<MachineResponse> responses;
     for (const std::string& host : request.others) {
       absl::StatusOr<keyring::JoinOffer> offer = AskForOffer(host, request.token);
       if (offer.ok() && offer->waiting_at.empty()) return FoundCluster{true, *std::move(offer)};
-      if (offer.ok()) without_data.insert(offer->waiting_at);
-      reasons[host] = offer.ok() ? "it has no cluster" : std::string(offer.status().message());
-      const bool rejects = absl::IsPermissionDenied(offer.status());
-      if (!rejects) may_be_starting.insert(host);
-      is_rejected |= rejects;
-      may_change |= rejects && may_be_starting.contains(host);
+      responses.push_back({host, offer.status(), offer.ok() ? offer->waiting_at : ""});
     }
-    if (is_own_cluster || (request.may_create && without_data.size() == request.others.size()))
-      return FoundCluster();
-    const std::string text = absl::StrJoin(reasons, "; ", absl::PairFormatter(": "));
+    if (is_own_cluster) return FoundCluster();
     const absl::Time now = base::MonotonicNow();
-    if (now > request.deadline || (is_rejected && !may_change && now - began > kTokenStoredWithin))
-      return GiveUp(text, is_rejected);
-    waiting.Show(text);
+    PINTLE_ASSIGN_OR_RETURN(const std::optional<std::string> reason,
+                            rounds.Conclude(responses, now - began, now > request.deadline));
+    if (!reason) return FoundCluster();
+    waiting.Show(*reason);
     if (port || has_data || request.may_create || request.token.empty()) continue;
     PINTLE_ASSIGN_OR_RETURN(const net::PreSharedKey key, keyring::ParseJoinToken(request.token));
     if (const absl::Status listens = port.emplace().Listen(request, key); !listens.ok())

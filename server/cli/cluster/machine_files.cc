@@ -27,6 +27,7 @@
 #include "object/yaml_text.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/listing.h"
+#include "server/cli/cluster/setup_rules.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/directory_lock.h"
@@ -84,11 +85,6 @@ std::string WithFilesMoved(const std::string& settings, const std::string& from,
     }
   }
   return absl::StrJoin(lines, "\n");
-}
-
-// The second line is that of packages up to 1.3.0.
-bool MayBePackaged(const std::string& line) {
-  return line == "archive:" || line == "api-audit-log-maxbackup: 10";
 }
 
 // Without the lines of the package's single member, which a keyring replaces.
@@ -268,17 +264,11 @@ absl::StatusOr<Plan> PlanFilesOfNewCluster(const Installation& machine,
     return Obstacle(config.keyring + " lists the members of a cluster",
                     "Start them, or move it away.");
   files.keyring = keyring::ToText(keys);
-  Plan plan;
-  if (HasDataOfCluster(machine.config)) {
-    plan.losses.push_back(
-        {machine.config.data_dir + " holds a cluster's data, and the new one would not have it",
-         absl::StrCat("Put your copy of that cluster's files into ", SettingsDirectoryOf(machine),
-                      ", and start the member.")});
-  } else if (has_keyring && !(earlier && earlier->is_unfinished)) {
-    plan.losses.push_back({"this machine has a cluster's keyring, but none of its data",
-                           "Run `pintle cluster join ADDRESS` with a running member's address or, "
-                           "if all are lost, `pintle snapshot restore`."});
-  }
+  Plan plan{.losses = LossesOfNewCluster({.data_dir = machine.config.data_dir,
+                                          .settings_directory = SettingsDirectoryOf(machine),
+                                          .has_data = HasDataOfCluster(machine.config),
+                                          .has_keyring = has_keyring,
+                                          .is_unfinished = earlier && earlier->is_unfinished})};
   if (ArchiveConfig& archive = config.archive; archive.is_enabled()) {
     if (archive.key_file.empty())
       return Obstacle("the archive would not be encrypted",
@@ -312,18 +302,11 @@ absl::StatusOr<Plan> PlanFilesOfOffer(const Installation& machine, const SetupRe
         WithConfigKey(files.settings, "name", name == Config().name ? "" : YamlText(name));
     if (!machine.config.wal_dir.empty())
       files.settings = WithConfigKey(files.settings, "wal-dir", YamlText(machine.config.wal_dir));
-    const std::set<std::string> offered = absl::StrSplit(files.settings, '\n');
-    const auto would_be_lost = [&](const std::string& line) {
-      const std::string text(absl::StripLeadingAsciiWhitespace(line));
-      return !text.empty() && text[0] != '#' && !offered.contains(line) &&
-             !line.starts_with("name:") && !line.starts_with("data-dir:") &&
-             !line.starts_with("wal-dir:") && !MayBePackaged(line);
-    };
-    const auto lost = std::ranges::find_if(lines, would_be_lost);
-    if (lost != lines.end() || offer.settings.empty()) {
+    const std::optional<std::string> lost = FirstLostSetting(lines, files.settings);
+    if (lost || offer.settings.empty()) {
       return Obstacle(
           offer.settings.empty() ? "the member has no configuration file to pass on"
-                                 : absl::StrCat(machine.config_file, " has `", *lost,
+                                 : absl::StrCat(machine.config_file, " has `", lost.value_or(""),
                                                 "`, which the cluster's settings lack"),
           absl::StrCat("Write that file as this member needs it, with the line `keyring: ",
                        YamlText(directory + "/keyring"), "`. It is then left alone."));

@@ -13,6 +13,7 @@
 #include "base/status_macros.h"
 #include "server/cli/cluster/cluster_search.h"
 #include "server/cli/cluster/machine_files.h"
+#include "server/cli/cluster/setup_rules.h"
 #include "server/cli/cluster/tokens.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/local_address.h"
@@ -20,7 +21,6 @@
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
 #include "server/health/join_rules.h"
-#include "server/health/links.h"
 #include "server/process/config/default_host.h"
 #include "server/process/config/keyring_config.h"
 #include "server/process/startup/founding.h"
@@ -119,16 +119,6 @@ absl::Status StartMember(const Context& context, const Installation& machine,
   // A token that the operator has given may be a playbook's secret, which its log must not have.
   if (!is_unfinished || context.run.dry_run || !request.token.empty()) return absl::OkStatus();
   return PrintJoinLine(machine, connector, token, request.token_ttl);
-}
-
-// What keeps a machine from joining now will pass by itself.
-bool IsChanging(const absl::StatusOr<Survey>& survey, const std::vector<std::string>& own_urls) {
-  if (!survey.ok() || !survey->HasQuorum()) return true;
-  const MemberReport* own = survey->FindByUrls(own_urls);
-  return std::ranges::any_of(survey->members, [&](const MemberReport& each) {
-    if (&each == own) return !each.responds && health::ConnectedPeer(*survey, each) != nullptr;
-    return !each.has_started() || each.member.promotes_itself;
-  });
 }
 
 absl::Status JoinCluster(const Context& context, const Installation& machine,

@@ -13,26 +13,13 @@
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/joiner.h"
+#include "server/cli/member/membership_rules.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
 #include "server/health/join_rules.h"
 
 namespace pintle::server::cli {
 namespace {
-
-// A restore lists the members that it has left out, under the same IDs.
-bool PrecedesRestore(const Config& config, const Survey& survey) {
-  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
-  if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
-    return false;
-  const std::optional<replica::Timeline> own = StoredTimeline(config);
-  // The others never admit a member that has restored another state.
-  if (own && own->is_pending()) {
-    const MemberReport* listed = survey.FindByUrls(config.initial_advertise_peer_urls);
-    return listed != nullptr && !listed->has_started();
-  }
-  return own && own->id != timelines.front().timeline.id;
-}
 
 absl::StatusOr<health::Joiner> JoinerOf(const Config& config, const NewMember& self,
                                         const JoinRequest& request) {
@@ -42,7 +29,8 @@ absl::StatusOr<health::Joiner> JoinerOf(const Config& config, const NewMember& s
       .name = self.config.name,
       .urls = self.urls(),
       .data = OwnDataOf(config),
-      .precedes_restore = PrecedesRestore(self.config, survey),
+      .precedes_restore =
+          PrecedesRestore(survey, self.urls(), [&] { return StoredTimeline(self.config); }),
       .replaced = replaced,
       .named = replaced.empty() ? nullptr : FindByName(survey, replaced, config),
       .replaced_is_configured =
@@ -84,12 +72,6 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
                           return CreateDirectories(installation);
                         }});
   return absl::OkStatus();
-}
-
-// A replacement takes its predecessor's role, so that the quorum does not change.
-bool JoinsAsLearner(const health::JoinSteps& steps) {
-  const MemberReport* model = steps.adds() ? steps.old : steps.own;
-  return model != nullptr && model->member.is_learner && !model->member.promotes_itself;
 }
 
 absl::Status PlanMembership(const Connector& connector, const NewMember& self,

@@ -5,10 +5,12 @@
 #include <cerrno>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/procedures.h"
+#include "server/cli/member/recovery_rules.h"
 #include "server/health/own_data.h"
 
 namespace pintle::server::cli {
@@ -32,28 +34,13 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
   PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
   PINTLE_ASSIGN_OR_RETURN(std::optional<replica::Fork> fork,
                           replica::ReadFork(*storage::MakePosixFileSystem(), OwnDataDir(config)));
-  if (!fork || fork->outcome == replica::Fork::Outcome::kKeptServing) {
-    return Obstacle(
-        absl::StrCat("the member in ", config.data_dir, " has not yielded to another timeline"),
-        "Run this command on the members that have stopped; `pintle status` names them.");
+  if (fork) {
+    // Members may have joined the other timeline since. If none responds, the file has to do.
+    const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+    if (survey.ok()) *fork = health::WithRunningMembers(*fork, *survey);
   }
-  // Members may have joined the other timeline since. If none responds, the file has to do.
-  if (const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector); survey.ok())
-    *fork = health::WithRunningMembers(*fork, *survey);
-  if (!fork->CanResume()) {
-    return Obstacle(
-        fork->reuses_revisions() && !fork->is_refounding()
-            ? "the other history has the quorum, so this one can have none"
-            : "the other timeline has taken so many members that this one can have no quorum",
-        fork->Advice());
-  }
-  Plan plan{.is_dangerous = true};
-  plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",
-                                       fork->is_refounding()
-                                           ? "the cluster of " + fork->other.member.name
-                                           : Describe(fork->other.timeline),
-                                       " stops. Its members keep their data, but clients no longer "
-                                       "see the writes that only it has."));
+  PINTLE_ASSIGN_OR_RETURN(Plan plan, DecideResume(fork, config.data_dir));
+  PINTLE_CHECK(fork.has_value(), "only a member that has met another timeline resumes");
   if (fork->outcome == replica::Fork::Outcome::kYielded) {
     plan.steps.push_back(
         {absl::StrCat("let ", config.name, " continue with ", Describe(fork->own.timeline)),

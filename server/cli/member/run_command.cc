@@ -12,6 +12,7 @@
 #include "server/cli/command/functions.h"
 #include "server/cli/command/serve.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/member/membership_rules.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/stateful_set.h"
@@ -23,18 +24,6 @@
 
 namespace pintle::server::cli {
 namespace {
-
-// The others were restored without this member: it was down, or its volume was not in use.
-bool HasMissedRestore(const Config& config, const Survey& survey) {
-  const std::vector<replica::TimelineStatus> timelines = survey.Timelines();
-  if (!survey.HasQuorum() || timelines.size() != 1 ||
-      timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
-    return false;
-  const MemberReport* listed = survey.FindByUrls(config.initial_advertise_peer_urls);
-  if (listed != nullptr && listed->has_started()) return false;
-  const std::optional<replica::Timeline> own = StoredTimeline(config);
-  return !own || (!own->is_pending() && own->id != timelines.front().timeline.id);
-}
 
 // AwaitFounding has the last word on that.
 bool MayMeanNewCluster(const Config& config, const Survey& survey) {
@@ -61,18 +50,14 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
       is_pod ? OtherPodUrls(config) : OtherPeerUrls(config, urls);
   const absl::StatusOr<Survey> survey = TakeSurvey(connector, others, is_pod ? 0 : cluster_id);
   if (!survey.ok() || config.force_new_cluster || MayMeanNewCluster(config, *survey)) return config;
-  const bool has_missed_restore = is_pod && HasMissedRestore(config, *survey);
-  if (identity && survey->cluster_id != cluster_id && !has_missed_restore) return config;
-  const MemberReport* own = survey->FindByUrls(urls);
-  const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
-  const bool lost = same_id && own->has_started() && !OwnDataOf(config).BelongsTo(*survey, own);
-  const bool removed = has_missed_restore ||
-                       (identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr);
-  if (lost || removed || (!identity && own->member.promotes_itself))
-    config.initial_cluster_state = "existing";
-  if (!lost && !removed) return config;
+  const bool has_missed_restore =
+      is_pod && HasMissedRestore(*survey, urls, [&] { return StoredTimeline(config); });
+  const Rejoin rejoin = DecideRejoin(*survey, urls, identity, has_missed_restore);
+  if (rejoin == Rejoin::kNotNeeded) return config;
+  config.initial_cluster_state = "existing";
+  if (rejoin == Rejoin::kAlreadyAdded) return config;
   if (const auto data = OpenStopped(config);
-      lost && data.ok() && (*data)->Meta(replica::kRestoredMeta).ok()) {
+      rejoin == Rejoin::kDataIsLost && data.ok() && (*data)->Meta(replica::kRestoredMeta).ok()) {
     return Obstacle(
         "this member's data is restored from a backup, but the other members still run the "
         "previous cluster",

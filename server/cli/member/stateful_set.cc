@@ -11,34 +11,13 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/member/pod_rules.h"
 #include "server/cli/member/procedures.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
 
 namespace pintle::server::cli {
 namespace {
-
-// By ordinal, for the most replicas that the chart allows.
-std::vector<std::string> PeerUrlsOfPods(const Config& config) {
-  constexpr size_t kMaxReplicas = 7;
-  const std::string& own = config.initial_advertise_peer_urls.front();
-  const size_t name = own.find("//" + config.name + ".");
-  const size_t end = name + 2 + config.name.size();
-  std::vector<std::string> urls;
-  for (size_t i = 0; name != std::string::npos && i < kMaxReplicas; ++i)
-    urls.push_back(absl::StrCat(own.substr(0, own.rfind('-', end) + 1), i, own.substr(end)));
-  return urls;
-}
-
-// By its peer URL, since a member has no name until it has started. Null: there is none.
-const MemberReport* HighestSurplusMember(const Survey& survey, const Config& config,
-                                         size_t replicas) {
-  const std::vector<std::string> urls = PeerUrlsOfPods(config);
-  for (size_t count = urls.size(); count > replicas; --count) {
-    if (const MemberReport* found = survey.FindByUrls({urls[count - 1]})) return found;
-  }
-  return nullptr;
-}
 
 absl::Status RemoveMemberNow(const Installation& installation, const Connector& connector,
                              const MemberReport& report) {
@@ -50,23 +29,8 @@ absl::Status RemoveMemberNow(const Installation& installation, const Connector& 
   return absl::OkStatus();
 }
 
+constexpr char kKeyringNote[] = "keyring";
 constexpr char kArchiveKeysNote[] = "archive-keys";
-
-absl::Status NoteArchiveKeys(const Installation& installation) {
-  return WriteVolumeNote(installation.config, kArchiveKeysNote,
-                         installation.keyring->archive_keys.empty() ? "" : "present");
-}
-
-// A keyring without them passes for an upgraded installation's, whose archive is not encrypted.
-absl::Status CheckArchiveKeysAreKept(const Installation& installation) {
-  const Config& config = installation.config;
-  if (!installation.keyring->archive_keys.empty() ||
-      base::ReadOrEmpty(VolumeNotePath(config, kArchiveKeysNote)).empty())
-    return absl::OkStatus();
-  return Obstacle(config.keyring + " has lost its archive keys",
-                  "Put the previous Secret back. `pintle certs` of release 1.3.0 drops those keys, "
-                  "so rotate the keyring with this release.");
-}
 
 }  // namespace
 
@@ -96,38 +60,30 @@ absl::Status CheckKeyringIsUnchanged(const Installation& installation) {
   if (!installation.keyring) return absl::OkStatus();
   const Config& config = installation.config;
   // A rotation keeps the token.
-  const std::string id = absl::StrCat(base::Hash64(installation.keyring->cluster_token, 0));
-  const std::string noted = base::ReadOrEmpty(VolumeNotePath(config, "keyring"));
-  if (noted == id) return CheckArchiveKeysAreKept(installation);
-  if (noted.empty() || !IdentityOf(config) || config.accept_data_loss) {
-    PINTLE_RETURN_IF_ERROR(NoteArchiveKeys(installation));
-    return WriteVolumeNote(config, "keyring", id);
-  }
-  return Obstacle("this volume's data was created with another keyring than " + config.keyring,
-                  "Put the previous Secret back. With this one, all client certificates are "
-                  "invalid, and the Kubernetes API cannot read what it has encrypted; to go on "
-                  "regardless, set settings.accept-data-loss for one start.");
+  const VolumeKeys keys{
+      .keyring = absl::StrCat(base::Hash64(installation.keyring->cluster_token, 0)),
+      .has_archive_keys = !installation.keyring->archive_keys.empty()};
+  const VolumeKeys noted{
+      .keyring = base::ReadOrEmpty(VolumeNotePath(config, kKeyringNote)),
+      .has_archive_keys = !base::ReadOrEmpty(VolumeNotePath(config, kArchiveKeysNote)).empty()};
+  PINTLE_RETURN_IF_ERROR(CheckVolumeKeys(config, keys, noted, IdentityOf(config).has_value()));
+  if (noted.keyring == keys.keyring) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(
+      WriteVolumeNote(config, kArchiveKeysNote, keys.has_archive_keys ? "present" : ""));
+  return WriteVolumeNote(config, kKeyringNote, keys.keyring);
 }
 
 absl::Status RemoveSurplusMembers(const Installation& installation, const Connector& connector,
                                   size_t replicas, bool is_stopping) {
-  // All of these pods are killed together after 90 s, and the quorum must not need them by then.
-  constexpr absl::Duration kTimeToStop = absl::Seconds(20);
   const Config& config = installation.config;
   const absl::Time start = base::MonotonicNow();
   absl::Status last = absl::DeadlineExceededError("timed out");
   for (; base::MonotonicNow() - start < absl::Minutes(1); absl::SleepFor(absl::Milliseconds(300))) {
     PINTLE_ASSIGN_OR_RETURN(const Survey survey, SurveyOwnCluster(installation, connector));
-    const MemberReport* next = HighestSurplusMember(survey, config, replicas);
-    if (next == nullptr || (next->responds && !is_stopping)) return absl::OkStatus();
-    VoterCount voters = survey.CountVoters();
-    if (next->votes() && next->responds) --voters.responding;
-    if (!next->responds || !voters.majority_responds() ||
-        base::MonotonicNow() - start > kTimeToStop) {
-      last = RemoveMemberNow(installation, connector, *next);
-    } else if (next == survey.FindByUrls(config.initial_advertise_peer_urls)) {
-      return absl::OkStatus();
-    }
+    const ScaleDown next =
+        DecideScaleDown(survey, config, replicas, is_stopping, base::MonotonicNow() - start);
+    if (next.is_done) return absl::OkStatus();
+    if (next.removed != nullptr) last = RemoveMemberNow(installation, connector, *next.removed);
   }
   return last;
 }

@@ -150,17 +150,8 @@ class SalvagedStore {
     replica::Timeline timeline;
     const std::optional<std::string> stored = store_->GetMeta(replica::kTimelineMeta);
     if (!stored || !DecodeTimeline(*stored, timeline)) timeline = member_.origin.timeline;
-    const SourceEnd* furthest = nullptr;
-    for (const SourceEnd& source : ends) {
-      // A source that forks before the member's last write has no writes of its history.
-      const replica::Relation relation = Compare(epochs_, source.origin.epochs);
-      const bool may_continue = relation.kind == replica::Relation::Kind::kUnknown
-                                    ? epochs_.empty() || !source.origin.epochs.empty()
-                                    : relation.common.revision >= revision();
-      if (may_continue && !timeline.is_pending() && source.origin.timeline.id == timeline.id &&
-          source.revision > (furthest ? furthest->revision : revision() + doubtful_entries))
-        furthest = &source;
-    }
+    const SourceEnd* furthest =
+        FindLaterWrites(ends, epochs_, timeline, revision(), doubtful_entries);
     if (furthest == nullptr) return;
     losses_.others.push_back(absl::StrCat("revisions ", revision() + 1, " to ", furthest->revision,
                                           ". They are in ", furthest->name,

@@ -17,29 +17,6 @@
 namespace pintle::server::cli {
 namespace {
 
-// An error says why the source is not used.
-absl::StatusOr<SharedPast> SharedWith(const DamagedMember& member, const archive::Origin& source,
-                                      bool is_backup, bool accepts_loss) {
-  const replica::EpochChain& own = member.origin.epochs;
-  const replica::Relation relation = Compare(own, source.epochs);
-  if (relation.common_epoch != 0) return SharedPast{relation.common.revision, true};
-  if (relation.kind == replica::Relation::Kind::kFork)
-    return absl::FailedPreconditionError("it is of another cluster, or of another history");
-  // Timelines cannot show that two histories are the same, but they can show that they differ.
-  PINTLE_ASSIGN_OR_RETURN(SharedPast shared, SharedByTimelines(member, source, is_backup));
-  if (!own.empty() && !source.epochs.empty()) {
-    if (accepts_loss) return shared;
-    return absl::FailedPreconditionError(
-        "too many elections lie between it and the store to tell whether it is of the same "
-        "history; to use it regardless, add --accept-data-loss");
-  }
-  // A copy without epochs has none of the writes since the other's epochs began.
-  const replica::EpochChain& chain = own.empty() ? source.epochs : own;
-  if (!chain.empty())
-    shared.revision = std::min(shared.revision, chain.epochs.front().parent_end.revision);
-  return shared;
-}
-
 void CompareChange(const archive::Change& change, const MissingRecords& missing,
                    MissingRecords::Offer& offer) {
   kv::KeyValueView pair = change.pair;
@@ -65,8 +42,10 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
   const SourceEnd end{name, moment.revision > head.first_readable ? moment.revision : 0, origin};
   const bool have_epochs = !member.origin.epochs.empty() && !origin.epochs.empty();
   if (have_epochs) ends.push_back(end);
-  PINTLE_ASSIGN_OR_RETURN(const SharedPast shared,
-                          SharedWith(member, origin, past.is_backup(), accepts_loss));
+  PINTLE_ASSIGN_OR_RETURN(
+      const SharedPast shared,
+      DecideSharedPast(member.origin.epochs, origin.epochs,
+                       SharedByTimelines(member, origin, past.is_backup()), accepts_loss));
   if (shared.revision < std::min(moment.revision, member.state.revision))
     Note(absl::StrCat(name, " has this member's history only up to revision ", shared.revision,
                       "."));
@@ -88,11 +67,7 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
   if (!read.ok()) Warn(absl::StrCat("cannot read all of ", name, ": ", read.message()));
   if (!have_epochs) ends.push_back(end);
   if (!missing.any_lost()) return absl::OkStatus();
-  if (!shared.is_certain && offer.agreeing == 0 && !accepts_loss) {
-    return absl::FailedPreconditionError(
-        "it has no record in common with the store, and may match by its IDs alone, which clusters "
-        "with the same flags share; to use it regardless, add --accept-data-loss");
-  }
+  PINTLE_RETURN_IF_ERROR(CheckSourceIsProven(shared, offer.agreeing > 0, accepts_loss));
   int64_t last = read.ok() ? moment.revision : 0;
   if (head.first_readable <= last) last = member.origin.timeline.LastRevisionWithStateOf(last);
   const size_t taken = missing.Accept(std::move(offer), head.first_readable, last);

@@ -7,19 +7,19 @@
 // Each ready member holds a lease of the attempt. Whoever sees them all grants the decision's
 // lease, and so does whoever gives up, with another TTL; only the first grant succeeds. Agreement
 // only keeps the pause short: Raft stays safe if members switch at different times.
+//
+// It does no I/O of its own: etcd_agreement.h connects it to a running etcd.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "absl/status/statusor.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/cli/client/connector.h"
-#include "server/convert/takeover/etcd_tail.h"
 
 namespace pintle::server::cli {
 
@@ -27,8 +27,33 @@ class Agreement {
  public:
   enum class Decision { kNone, kSwitch, kAbort };
 
-  static absl::StatusOr<Agreement> Open(Client& client, const Connector& connector,
-                                        takeover::EtcdTail tail);
+  // The cluster, as this member's command reaches it.
+  class Cluster {
+   public:
+    virtual ~Cluster() = default;
+    virtual absl::Time Now() = 0;  // monotonic
+    // False: the lease exists already, or etcd has not responded.
+    virtual bool GrantLease(int64_t id, int64_t ttl) = 0;
+    virtual void RevokeLease(int64_t id) = 0;
+    // 0: there is no such lease, or no response.
+    virtual int64_t GrantedTtl(int64_t id) = 0;
+    // Visits the lease of each grant that etcd has logged since the last call.
+    virtual absl::Status ReadGrants(absl::FunctionRef<void(int64_t)> visit) = 0;
+    // Another member is seen to run Pintle.
+    virtual bool AnyOtherHasSwitched() = 0;
+    // No other member that has ever started still runs etcd.
+    virtual bool AllOthersHaveSwitched() = 0;
+  };
+
+  struct Member {
+    std::string name;
+    uint64_t id = 0;
+    std::optional<int64_t> announcement{};  // its newest
+  };
+
+  // `members` includes `self`. `drawn` is this command's random number.
+  Agreement(std::unique_ptr<Cluster> cluster, std::vector<Member> members, uint64_t self,
+            uint32_t drawn);
 
   // Announces this command, and reads the others' announcements.
   absl::Status Announce();
@@ -39,24 +64,14 @@ class Agreement {
   // kSwitch: it is too late.
   Decision Withdraw();
   // Another member already runs Pintle, so there is nothing left to decide.
-  bool SwitchHasBegun();
+  bool SwitchHasBegun() { return cluster_->AnyOtherHasSwitched(); }
   // After the switch, removes the leases once no member needs them.
   void CleanUp();
 
  private:
-  struct Member {
-    std::string name;
-    uint64_t id = 0;
-    std::optional<int64_t> announcement;  // its newest
-    std::shared_ptr<Client> client;       // null for this member, and for one that never started
-  };
-
-  Agreement(Client& client, takeover::EtcdTail tail) : client_(&client), tail_(std::move(tail)) {}
-  int64_t GrantedTtl(int64_t id);
   Decision Read(uint64_t attempt);
 
-  Client* client_;
-  takeover::EtcdTail tail_;
+  std::unique_ptr<Cluster> cluster_;
   std::vector<Member> members_;
   uint64_t self_ = 0;
   int64_t announcement_ = 0;

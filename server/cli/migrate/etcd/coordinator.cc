@@ -13,6 +13,7 @@
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/static_pod.h"
+#include "server/cli/migrate/etcd/etcd_agreement.h"
 #include "server/cli/migrate/etcd/token_copier.h"
 #include "server/convert/backup/guard_file.h"
 #include "server/convert/takeover/control_socket.h"
@@ -88,7 +89,7 @@ absl::Status Coordinator::Connect() {
 
 absl::Status Coordinator::OpenAgreement() {
   PINTLE_ASSIGN_OR_RETURN(takeover::EtcdTail tail, takeover::EtcdTail::Open(*files_, place_));
-  PINTLE_ASSIGN_OR_RETURN(agreement_, Agreement::Open(*client_, connector_, std::move(tail)));
+  PINTLE_ASSIGN_OR_RETURN(agreement_, OpenEtcdAgreement(*client_, connector_, std::move(tail)));
   return absl::OkStatus();
 }
 

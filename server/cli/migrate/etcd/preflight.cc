@@ -6,12 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/migrate/etcd/etcd_access.h"
+#include "server/cli/migrate/etcd/etcd_state.h"
 #include "server/cli/migrate/etcd/setting_differences.h"
 #include "server/convert/takeover/live_files.h"
 #include "server/convert/takeover/rehearsal.h"
@@ -26,9 +25,6 @@ namespace {
 
 using health::Finding;
 using Level = Finding::Level;
-
-// The WAL's segments and the disk reserve.
-constexpr int64_t kFixedBytes = int64_t{300} << 20;
 
 class Checks {
  public:
@@ -47,9 +43,7 @@ class Checks {
       return std::move(findings_);
     }
     Flags(status->version());
-    Version(status->version());
-    Health(*status);
-    Space(*status);
+    State(*status);
     if (auto login = CheckCallsWithoutLogin(coordinator_.client()))
       findings_.push_back(*std::move(login));
     Require(health::kinds::kV2Check, coordinator_.CheckV2Keys());
@@ -108,32 +102,15 @@ class Checks {
         absl::StrCat(taken.message(), "; clients will need about a second longer to reconnect"));
   }
 
-  void Version(const std::string& version) {
-    const std::string series = version.substr(0, version.find('.', 2) + 1);
-    const bool known = series.size() == 4 && series >= "3.4." && series <= "3.7.";
-    Add(known ? Level::kOk : Level::kProblem, health::kinds::kVersionCheck,
-        absl::StrCat("etcd ", version, known ? "" : " is not one of 3.4 to 3.7"));
-  }
-
-  void Health(const etcdserverpb::StatusResponse& status) {
-    if (status.errors().empty())
-      return Add(Level::kOk, health::kinds::kHealthCheck, "the member has a leader and no alarm");
-    Add(Level::kProblem, health::kinds::kHealthCheck, absl::StrJoin(status.errors(), "; "));
-  }
-
-  void Space(const etcdserverpb::StatusResponse& status) {
-    const int64_t needed = status.dbsize() + status.dbsizeinuse() + kFixedBytes;
-    const auto free = static_cast<int64_t>(files_->FreeBytes(etcd_.directory.path()).value_or(0));
-    Add(free >= needed ? Level::kOk : Level::kProblem, health::kinds::kDiskCheck,
-        absl::StrFormat("%d MiB are needed for a snapshot and Pintle's store, and %d MiB are free",
-                        needed >> 20, free >> 20));
-    const int64_t quota = QuotaOrDefault(config_.quota_backend_bytes);
-    if (quota > 0) {
-      const bool near = status.dbsize() > quota / 10 * 9;
-      Add(near ? Level::kWarning : Level::kOk, health::kinds::kQuotaCheck,
-          absl::StrFormat("the database has %d of %d MiB%s", status.dbsize() >> 20, quota >> 20,
-                          near ? ", and cannot reuse free pages while the snapshot is taken" : ""));
-    }
+  void State(const etcdserverpb::StatusResponse& status) {
+    const EtcdState state{
+        .version = status.version(),
+        .errors = {status.errors().begin(), status.errors().end()},
+        .database_bytes = status.dbsize(),
+        .used_bytes = status.dbsizeinuse(),
+        .quota_bytes = QuotaOrDefault(config_.quota_backend_bytes),
+        .free_bytes = static_cast<int64_t>(files_->FreeBytes(etcd_.directory.path()).value_or(0))};
+    std::ranges::move(DiagnoseEtcdState(state), std::back_inserter(findings_));
   }
 
   const Installation& installation_;
