@@ -48,15 +48,12 @@ absl::StatusOr<keyring::JoinOffer> OfferOf(Config config, const kv::ReadView& vi
   for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls})
     *tls = {.trusted_ca_file = tls->trusted_ca_file,
             .crl_file = tls->crl_file};  // the pairs are this machine's
-  std::vector<std::string*> paths = FileSettingsOf(config);
-  paths.insert(paths.end(), {&config.archive.key_file, &config.archive.credentials_file});
   size_t room = kMaxOfferedBytes - std::min(offer.settings.size(), kMaxOfferedBytes);
-  for (const std::string* path : paths) {
-    if (path->empty() || *path == config.keyring || directory_of(*path) != offer.directory)
-      continue;
-    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, base::ReadSmallFile(*path, room));
+  for (const std::string& path : NamedFilesOf(config)) {
+    if (path == config.keyring || directory_of(path) != offer.directory) continue;
+    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, base::ReadSmallFile(path, room));
     room -= bytes.size();
-    offer.files[std::filesystem::path(*path).filename()] = absl::Base64Escape(bytes);
+    offer.files[std::filesystem::path(path).filename()] = absl::Base64Escape(bytes);
   }
   return offer;
 }

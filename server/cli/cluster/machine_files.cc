@@ -60,13 +60,6 @@ std::string LastCaBundleOf(const Config& config) {
   return base::ReadOrEmpty(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt");
 }
 
-std::vector<std::string> NamedFilesOf(Config config) {
-  std::vector<std::string> paths = {config.archive.key_file, config.archive.credentials_file};
-  for (const std::string* path : FileSettingsOf(config)) paths.push_back(*path);
-  std::erase(paths, "");
-  return paths;
-}
-
 // Names the files under `from` in `to` instead, whose name may need quotes where `from` had none.
 std::string WithFilesMoved(const std::string& settings, const std::string& from,
                            const std::string& to) {

@@ -558,6 +558,13 @@ ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
   return reviewed;
 }
 
+std::vector<std::string> NamedFilesOf(Config config) {
+  std::vector<std::string> paths = {config.archive.key_file, config.archive.credentials_file};
+  for (const std::string* path : FileSettingsOf(config)) paths.push_back(*path);
+  std::erase(paths, "");
+  return paths;
+}
+
 std::vector<std::string*> FileSettingsOf(Config& config) {
   ApiConfig& api = config.api;
   std::vector<std::string*> paths = {&config.keyring,

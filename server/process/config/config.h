@@ -200,6 +200,8 @@ absl::Status CheckInitialCluster(const Config& config);
 
 // The settings that name a file which the member reads, but for those of the archive.
 std::vector<std::string*> FileSettingsOf(Config& config);
+// The paths that those settings and the archive's name. A member needs all of these files to start.
+std::vector<std::string> NamedFilesOf(Config config);
 
 // The member's flags, for --help.
 void PrintHelp(std::ostream& out);
