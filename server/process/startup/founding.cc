@@ -4,12 +4,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
-#include <future>
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -18,6 +15,7 @@
 #include "base/hash64.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/abandonable_read.h"
 #include "server/archive/reader/own_series.h"
 #include "server/process/keyring/keyring.h"
 #include "server/process/logging/logging.h"
@@ -43,8 +41,8 @@ std::string EmptyStartPath(const Config& config) {
   return config.data_dir + storage::kStartEmptyPath;
 }
 
-// A location can hang, and the member must still notice a signal, or that its cluster is running.
-// So the archive is listed on a thread that may be left behind.
+// Lists the archive until it is no obstacle. No call blocks for long, because the member must still
+// notice a signal, or that its cluster is running.
 class ArchiveSearch {
  public:
   ArchiveSearch(std::shared_ptr<const archive::ArchiveFiles> files, std::vector<uint64_t> ids)
@@ -54,13 +52,15 @@ class ArchiveSearch {
 
   // Why no cluster may be founded; empty: the archive is no obstacle.
   const std::string& Poll() {
-    constexpr std::chrono::milliseconds kUsualTime(50);
+    constexpr absl::Duration kUsualTime = absl::Milliseconds(50);
     constexpr absl::Duration kPause = absl::Seconds(5);
     if (obstacle_.empty()) return obstacle_;
-    if (!result_.valid() && base::MonotonicNow() >= next_attempt_) Start();
-    if (!result_.valid() || result_.wait_for(kUsualTime) != std::future_status::ready)
-      return obstacle_;
-    const Result series = result_.get();
+    if (!read_ && base::MonotonicNow() >= next_attempt_)
+      read_.emplace([files = files_, ids = ids_] { return archive::FindOwnSeries(*files, ids); });
+    const std::optional<Result> result = read_ ? read_->Wait(kUsualTime) : std::nullopt;
+    if (!result) return obstacle_;
+    read_.reset();
+    const Result& series = *result;
     next_attempt_ = base::MonotonicNow() + kPause;
     if (!series.ok()) {
       obstacle_ = absl::StrCat("the archive may hold this cluster's data, but cannot be read: ",
@@ -75,16 +75,9 @@ class ArchiveSearch {
  private:
   using Result = absl::StatusOr<std::optional<std::string>>;
 
-  void Start() {
-    std::packaged_task<Result()> task(
-        [files = files_, ids = ids_] { return archive::FindOwnSeries(*files, ids); });
-    result_ = task.get_future();
-    std::thread(std::move(task)).detach();
-  }
-
   const std::shared_ptr<const archive::ArchiveFiles> files_;
   const std::vector<uint64_t> ids_;
-  std::future<Result> result_;
+  std::optional<archive::AbandonableRead<Result>> read_;
   absl::Time next_attempt_ = absl::InfinitePast();
   std::string obstacle_;
 };
