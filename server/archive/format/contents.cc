@@ -20,7 +20,7 @@ namespace {
 // A mark's numbers, of which format 1 has the first two. Each is stored as the difference from the
 // previous mark's, which wraps around if a clock has gone back.
 using MarkNumbers = std::array<uint64_t, 5>;
-size_t NumbersInMark(const Origin& origin) { return origin.epochs.empty() ? 2 : 5; }
+size_t NumbersInMark(const SourceCluster& origin) { return origin.epochs.empty() ? 2 : 5; }
 
 std::string EncodeMarks(const std::vector<replica::TimeMark>& marks, size_t count) {
   const auto milliseconds = [](absl::Duration duration) {
@@ -113,16 +113,16 @@ bool DecodeAuthors(std::string_view bytes, std::vector<replica::Authorship>& aut
 
 }  // namespace
 
-bool Origin::SharesDataWith(const Origin& other) const {
+bool SourceCluster::SharesDataWith(const SourceCluster& other) const {
   return std::ranges::find_first_of(data_dirs, other.data_dirs) != data_dirs.end();
 }
 
-bool Origin::DescendsFrom(uint64_t timeline_id) const {
+bool SourceCluster::DescendsFrom(uint64_t timeline_id) const {
   return std::ranges::count(timeline.ancestors, timeline_id, &replica::Timeline::Ancestor::id) > 0;
 }
 
 std::string EncodeContents(const Contents& contents) {
-  const Origin& origin = contents.origin;
+  const SourceCluster& origin = contents.origin;
   pintlepb::ArchiveContents message;
   message.set_cluster_id(origin.cluster_id);
   message.set_timeline(EncodeTimeline(origin.timeline));

@@ -15,8 +15,8 @@
 
 namespace pintle::server::archive {
 
-// Whose history a file belongs to.
-struct Origin {
+// The cluster that has written a file: its IDs, its history up to that file, and its settings.
+struct SourceCluster {
   uint64_t cluster_id = 0;
   replica::Timeline timeline{};
   // Clusters that were set up alike have the same IDs, except for these.
@@ -28,12 +28,12 @@ struct Origin {
   replica::EpochChain epochs{};   // up to the file's end; empty in format 1
   absl::Duration retention{};     // the writer's; zero: for ever, or unknown
 
-  bool SharesDataWith(const Origin& other) const;
+  bool SharesDataWith(const SourceCluster& other) const;
   bool DescendsFrom(uint64_t timeline_id) const;
 };
 
 struct Contents {
-  Origin origin{};
+  SourceCluster origin{};
   std::string entries{};  // the store's keys and values (AppendEntry)
   // The Raft index and the authentication settings, at the last revision. 0: a part of a backlog.
   uint64_t index = 0;

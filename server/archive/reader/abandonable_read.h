@@ -1,7 +1,7 @@
 // AbandonableRead: reads from a location on a thread that may be left behind.
 //
-// Nothing ends a call to a network file system that hangs, and the caller must still be able to give
-// up, or to notice a signal. So the function must own all that it uses. One thread.
+// Nothing ends a call to a network file system that hangs, and the caller must still be able to
+// give up, or to notice a signal. So the function must own all that it uses. One thread.
 #pragma once
 
 #include <chrono>

@@ -104,7 +104,7 @@ class ClusterFinder {
       return std::ranges::any_of(bases.files,
                                  [&](const auto& base) { return IsWithin(base, own.epochs()); });
     }
-    const absl::StatusOr<Origin> other = ReadOrigin(files_, name, bases.files);
+    const absl::StatusOr<SourceCluster> other = ReadOrigin(files_, name, bases.files);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(other.status()));
     return other.ok() && other->cluster_id == own.origin->cluster_id;
   }

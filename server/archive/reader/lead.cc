@@ -26,7 +26,7 @@ bool HasEpochAfter(const replica::Relation& relation, const replica::EpochChain&
 // The writes up to `revision` that the survivor lacks. nullopt: the series is another cluster's,
 // has gone on from a backup, or is one that the survivor's cluster has left behind; or one of the
 // two has no epochs.
-std::optional<replica::WriteCount> WritesAhead(const Origin& series, int64_t revision,
+std::optional<replica::WriteCount> WritesAhead(const SourceCluster& series, int64_t revision,
                                                const Survivor& survivor) {
   const replica::EpochChain& own = survivor.epochs;
   if (series.epochs.empty() || own.empty()) return std::nullopt;
@@ -49,7 +49,7 @@ absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const 
   PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files.bucket(), name));
   if (bases.files.empty()) return std::vector<Series>();
   if (TimelineOfSeries(name) != survivor.timeline.id) {
-    PINTLE_ASSIGN_OR_RETURN(const Origin origin, ReadOrigin(files, name, bases.files));
+    PINTLE_ASSIGN_OR_RETURN(const SourceCluster origin, ReadOrigin(files, name, bases.files));
     if (!WritesAhead(origin, bases.files.back().last, survivor)) return std::vector<Series>();
   }
   Series listed{name};

@@ -15,8 +15,7 @@ namespace pintle::server::archive {
 struct Survivor {
   replica::Timeline::Ancestor timeline{};  // its own, up to its revision
   replica::EpochChain epochs{};
-  uint64_t auth_revision = 0;         // 0: unknown
-  std::vector<uint64_t> data_dirs{};  // of its cluster; they count only without epochs
+  uint64_t auth_revision = 0;  // 0: unknown
 };
 
 struct Lead {

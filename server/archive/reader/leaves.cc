@@ -41,23 +41,23 @@ class LeafFinder {
       all_.origin = fault_;
       return std::vector{std::move(all_)};
     }
-    const auto trunk = std::ranges::min_element(origins_, Outranks, &Origin::epochs);
+    const auto trunk = std::ranges::min_element(origins_, Outranks, &SourceCluster::epochs);
     std::rotate(origins_.begin(), trunk, std::next(trunk));
     std::vector<Series> leaves;
-    for (const Origin& origin : origins_) leaves.push_back(LeafOf(origin, leaves.empty()));
+    for (const SourceCluster& origin : origins_) leaves.push_back(LeafOf(origin, leaves.empty()));
     return leaves;
   }
 
  private:
   bool IsPlaced(const FileName& file) const {
-    return std::ranges::any_of(origins_,
-                               [&](const Origin& each) { return IsOnPath(file, each.epochs); });
+    return std::ranges::any_of(
+        origins_, [&](const SourceCluster& each) { return IsOnPath(file, each.epochs); });
   }
 
   // `names`: the files of an epoch that no later one continues to its end.
   absl::Status AddLeaf(std::vector<FileName>& names) {
     constexpr size_t kMaxForeignFiles = 1000;
-    absl::StatusOr<Origin> origin;
+    absl::StatusOr<SourceCluster> origin;
     // A file that was copied from another series must not pass for the end of this one.
     for (; !names.empty(); names.pop_back()) {
       origin = ReadOrigin(files_, all_.name, {names.back()});
@@ -93,7 +93,7 @@ class LeafFinder {
       if (front <= oldest->first.first) break;
       const auto names = by_epoch_.find({chain.epochs[i].number, chain.epochs[i].id});
       if (names == by_epoch_.end()) continue;
-      const absl::StatusOr<Origin> older = ReadOrigin(files_, all_.name, names->second);
+      const absl::StatusOr<SourceCluster> older = ReadOrigin(files_, all_.name, names->second);
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(older.status()));
       if (!older.ok() || older->epochs.Find(front - 1) == nullptr) continue;
       const replica::Epoch* const first = older->epochs.epochs.data();
@@ -114,7 +114,7 @@ class LeafFinder {
     });
   }
 
-  Series LeafOf(const Origin& origin, bool is_trunk) const {
+  Series LeafOf(const SourceCluster& origin, bool is_trunk) const {
     const EpochChain& chain = origin.epochs;
     Series leaf = all_;
     leaf.origin = origin;
@@ -147,25 +147,26 @@ class LeafFinder {
   // files can look the same, unless the clone has forked only after the base.
   bool MayBeKeptForClone(const Series& leaf, const std::vector<FileName>& files,
                          const FileName& end, int64_t next_base) const {
-    return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& other) {
-      const auto lies_in_between = [&](const FileName& file) {
-        return file.last > end.last && (file.last < next_base || IsOnPath(file, other.epochs));
-      };
-      // An idle original's segment may end at the fork's revision, but after its entry.
-      const auto repeats_shared_writes = [&](const FileName& segment) {
-        return segment.first <= next_base && IsOnPath(segment, other.epochs) &&
-               !IsOnPath(segment, leaf.epochs());
-      };
-      return IsOnPath(end, other.epochs) && std::ranges::none_of(files, lies_in_between) &&
-             (Compare(leaf.epochs(), other.epochs).common.revision < next_base ||
-              std::ranges::any_of(all_.segments, repeats_shared_writes));
-    });
+    return std::any_of(
+        std::next(origins_.begin()), origins_.end(), [&](const SourceCluster& other) {
+          const auto lies_in_between = [&](const FileName& file) {
+            return file.last > end.last && (file.last < next_base || IsOnPath(file, other.epochs));
+          };
+          // An idle original's segment may end at the fork's revision, but after its entry.
+          const auto repeats_shared_writes = [&](const FileName& segment) {
+            return segment.first <= next_base && IsOnPath(segment, other.epochs) &&
+                   !IsOnPath(segment, leaf.epochs());
+          };
+          return IsOnPath(end, other.epochs) && std::ranges::none_of(files, lies_in_between) &&
+                 (Compare(leaf.epochs(), other.epochs).common.revision < next_base ||
+                  std::ranges::any_of(all_.segments, repeats_shared_writes));
+        });
   }
 
   const ArchiveFiles& files_;
   Series all_;
   FilesByEpoch by_epoch_;
-  std::vector<Origin> origins_;  // of the leaves
+  std::vector<SourceCluster> origins_;  // of the leaves
   std::vector<const std::vector<FileName>*> unreadable_;
   absl::Status fault_;  // the first
 };
@@ -183,8 +184,8 @@ bool MayHaveForked(const Series& series) {
 
 }  // namespace
 
-absl::StatusOr<Origin> ReadOrigin(const ArchiveFiles& files, const std::string& directory,
-                                  const std::vector<FileName>& names) {
+absl::StatusOr<SourceCluster> ReadOrigin(const ArchiveFiles& files, const std::string& directory,
+                                         const std::vector<FileName>& names) {
   constexpr int kMaxTriedSegments = 8;
   absl::Status failure;
   int segments = 0;

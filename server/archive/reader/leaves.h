@@ -20,7 +20,7 @@ absl::StatusOr<std::vector<Series>> ListArchive(const ArchiveFiles& files,
                                                 bool needs_origins = true);
 
 // Of the newest readable one among a few of `names`, which are ordered by EndsBefore.
-absl::StatusOr<Origin> ReadOrigin(const ArchiveFiles& files, const std::string& directory,
-                                  const std::vector<FileName>& names);
+absl::StatusOr<SourceCluster> ReadOrigin(const ArchiveFiles& files, const std::string& directory,
+                                         const std::vector<FileName>& names);
 
 }  // namespace pintle::server::archive

@@ -12,7 +12,7 @@ namespace pintle::server::archive {
 namespace {
 
 // Whether the series has writes after a restore of that state. It has reached `revision`.
-bool HasGoneOnFrom(const BackupState& backup, const Origin& series, int64_t revision) {
+bool HasGoneOnFrom(const BackupState& backup, const SourceCluster& series, int64_t revision) {
   const replica::Relation relation = Compare(series.epochs, backup.epochs);
   if (relation.common_epoch != 0) {
     const replica::Epoch* const next = series.epochs.Find(relation.common_epoch + 1);
@@ -39,7 +39,7 @@ absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string
   // A first timeline has its cluster's ID, so this needs neither the key nor an intact file.
   if (is_own(TimelineOfSeries(series).value_or(0))) return !begun_at;
   PINTLE_ASSIGN_OR_RETURN(const Contents contents, files.Read(PathOf(series, *newest)));
-  const Origin& origin = contents.origin;
+  const SourceCluster& origin = contents.origin;
   if (begun_at && !HasGoneOnFrom(*begun_at, origin, newest->last)) return false;
   return is_own(origin.cluster_id) || origin.settings_ids.empty() ||
          std::ranges::any_of(origin.settings_ids, is_own);

@@ -33,7 +33,7 @@ bool SetTimeAndAuthor(const Contents& contents, Change& change);
 
 // The rest of the state.
 struct Replayed {
-  Origin origin;               // its chain ends with the revision
+  SourceCluster origin;        // its chain ends with the revision
   absl::Time time;             // of the revision, or later
   int64_t first_readable = 1;  // earlier revisions were compacted
   // Encoded as in the store. Among the leases are some that have ended.

@@ -29,7 +29,7 @@ struct Series {
   std::set<std::string> listed_directories{};
   // Of its last readable file, with a chain that reaches from its first file to its end. The chain
   // may be longer than that of a store. Not OK: no file has been read.
-  absl::StatusOr<Origin> origin{};
+  absl::StatusOr<SourceCluster> origin{};
 
   std::string directory() const { return name.substr(0, name.find('.')); }
   uint64_t timeline() const { return TimelineOfSeries(directory()).value_or(0); }

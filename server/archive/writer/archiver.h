@@ -47,7 +47,7 @@ struct ArchiverOptions {
   absl::Duration min_base_interval = absl::Minutes(10);
   size_t file_bytes = size_t{8} << 20;  // before compression
   IndexerOptions index{};
-  std::vector<uint64_t> settings_ids{};  // for Origin
+  std::vector<uint64_t> settings_ids{};  // for SourceCluster
   bool lists_for_free = false;           // an idle leader then looks for clones between its looks
 
   // The longest time between two segments of a running cluster, with some for the upload.

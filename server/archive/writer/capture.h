@@ -13,7 +13,7 @@ namespace pintle::server::archive {
 
 struct Capture {
   replica::HeldStore store;
-  Origin origin;  // its chain is never empty
+  SourceCluster origin;  // its chain is never empty
   replica::MemberStatus status;
   absl::Time time;          // the cluster's, if the member knows it; else its own
   bool is_current = false;  // a quorum has confirmed that `store` was not behind at `time`

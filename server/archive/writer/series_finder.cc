@@ -25,7 +25,8 @@ constexpr uint64_t kMaxDefendingEntries = 8;
 // Whether `own` has taken the place of a series that was last written at that time: it continues
 // that, or is a later restore of the same cluster. One that went on belongs to another cluster,
 // such as the production of a restored staging cluster.
-bool HasReplaced(const Origin& own, uint64_t timeline, uint64_t cluster, absl::Time written) {
+bool HasReplaced(const SourceCluster& own, uint64_t timeline, uint64_t cluster,
+                 absl::Time written) {
   constexpr absl::Duration kMaxOverlap = absl::Minutes(1);
   return written <= own.timeline.began + kMaxOverlap &&
          (cluster == own.cluster_id || own.DescendsFrom(timeline));
@@ -279,7 +280,8 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::CompareHead(Candidate& candi
 
 // All series of that timeline must have ended, and be one history: an empty cluster that was
 // started by mistake has the IDs of the lost one.
-bool SeriesFinder::IsRemovable(uint64_t timeline, const Origin& origin, const Origin& own) const {
+bool SeriesFinder::IsRemovable(uint64_t timeline, const SourceCluster& origin,
+                               const SourceCluster& own) const {
   if (origin.cluster_id != own.cluster_id || !own.DescendsFrom(timeline) ||
       (!origin.epochs.empty() && Compare(origin.epochs, own.epochs).common_epoch == 0))
     return false;
@@ -294,7 +296,7 @@ bool SeriesFinder::IsRemovable(uint64_t timeline, const Origin& origin, const Or
   });
 }
 
-void SeriesFinder::ListOthers(const Origin& own) {
+void SeriesFinder::ListOthers(const SourceCluster& own) {
   others_.clear();
   for (const auto& [series, other] : other_timelines_) {
     if (!other.growth.newest) continue;
@@ -386,7 +388,7 @@ absl::Status SeriesFinder::CheckOthersFiles(const Capture& capture, size_t max_f
 
 std::string SeriesFinder::NameOfNewSeries(const Capture& capture) const {
   PINTLE_CHECK(own_ == nullptr, "a member continues its series if it can");
-  const Origin& origin = capture.origin;
+  const SourceCluster& origin = capture.origin;
   const uint64_t seed = origin.epochs.epochs.back().id;
   for (uint64_t attempt = 0;; ++attempt) {
     const uint64_t suffix = base::Hash64(absl::StrCat(attempt), seed);

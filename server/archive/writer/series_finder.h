@@ -56,7 +56,7 @@ class SeriesFinder {
   // Whether a clone in that series has as good a claim to it as `chain`.
   bool IsContested(const replica::EpochChain& chain) const;
   // Whether the last file that was read there comes from a member with other settings.
-  bool HadOtherSettings(const Origin& own) const {
+  bool HadOtherSettings(const SourceCluster& own) const {
     return !own_->origin.settings_ids.empty() && own_->origin.settings_ids != own.settings_ids;
   }
   // The clones in that series that no other series continues. They need some of its files.
@@ -86,7 +86,7 @@ class SeriesFinder {
     Growth growth{};
     std::optional<FileName> head{};
     std::string read_path{};  // of the head that ReadHead has examined
-    Origin origin{};
+    SourceCluster origin{};
     uint64_t witness = 0;
     std::map<uint64_t, replica::EpochChain> chains{};  // of foreign epochs, by ID
     std::vector<replica::EpochChain> clones{};
@@ -101,7 +101,7 @@ class SeriesFinder {
   };
   struct OtherTimeline {
     Growth growth;
-    Origin origin;
+    SourceCluster origin;
   };
   enum class Verdict : uint8_t { kOwn, kForeign, kNeedsQuorum };
 
@@ -115,8 +115,8 @@ class SeriesFinder {
                                       const replica::ArchiveFeed& feed);
   static Verdict CompareDataDirs(Candidate& candidate, const Capture& capture);
   bool WaitsFor(Candidate& candidate, const Capture& capture);
-  bool IsRemovable(uint64_t timeline, const Origin& origin, const Origin& own) const;
-  void ListOthers(const Origin& own);
+  bool IsRemovable(uint64_t timeline, const SourceCluster& origin, const SourceCluster& own) const;
+  void ListOthers(const SourceCluster& own);
 
   const ArchiveFiles& files_;
   const replica::Clock& clock_;

@@ -1,10 +1,7 @@
 #include "server/cli/member/archive_lead.h"
 
-#include <chrono>
-#include <future>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -12,7 +9,9 @@
 #include "base/mutex.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "base/timers.h"
 #include "server/archive/bucket/location.h"
+#include "server/archive/reader/abandonable_read.h"
 #include "server/archive/reader/lead.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/past/member_credentials.h"
@@ -22,27 +21,21 @@
 namespace pintle::server::cli {
 namespace {
 
-// On a thread that can be left behind: nothing ends a call to a network file system that hangs.
+// Finds the lead within a time limit. A bucket can be cancelled then, but a directory may hang.
 class LeadSearch {
  public:
   static absl::StatusOr<archive::Lead> Run(const PastSource& source, const std::string& data_dir,
                                            const archive::Survivor& survivor) {
-    constexpr std::chrono::seconds kTimeout(10);
-    constexpr std::chrono::seconds kCancellationTakes(2);
+    const absl::Duration timeout = base::Timer("archive.lead", absl::Seconds(10));
+    constexpr absl::Duration kCancellationTakes = absl::Seconds(2);
     const auto search = std::make_shared<LeadSearch>();
-    std::packaged_task<absl::StatusOr<archive::Lead>()> task(
+    archive::AbandonableRead<absl::StatusOr<archive::Lead>> read(
         [search, source, data_dir, survivor] { return search->Find(source, data_dir, survivor); });
-    auto result = task.get_future();
-    std::thread thread(std::move(task));
-    if (result.wait_for(kTimeout) == std::future_status::ready) {
-      thread.join();
-      return result.get();
-    }
+    if (auto lead = read.Wait(timeout)) return *std::move(lead);
     search->Cancel();
-    result.wait_for(kCancellationTakes) == std::future_status::ready ? thread.join()
-                                                                     : thread.detach();
+    read.Wait(kCancellationTakes);
     return absl::DeadlineExceededError(
-        absl::StrCat("it could not be read within ", kTimeout.count(), " s"));
+        absl::StrCat("it could not be read within ", absl::ToInt64Seconds(timeout), " s"));
   }
 
  private:
@@ -112,10 +105,6 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
                 details->auth_revision};
   }
   if (survivor.timeline.id == 0) return absl::UnavailableError("the member's revision is unknown");
-  if (const std::optional<storage::DataDirIdentity> identity = IdentityOf(config))
-    survivor.data_dirs.push_back(identity->id.low);
-  for (const health::MemberReport& each : survey.members)
-    survivor.data_dirs.push_back(each.member.data_dir.low);
 
   PastSource source{.from = config.archive.url,
                     .key_file = config.archive.key_file,

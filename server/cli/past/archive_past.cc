@@ -110,7 +110,7 @@ class ArchivePast final : public Past {
   }
 
   absl::StatusOr<uint64_t> ClusterId() const override {
-    return catalog_.series().origin.value_or(archive::Origin()).cluster_id;
+    return catalog_.series().origin.value_or(archive::SourceCluster()).cluster_id;
   }
 
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {

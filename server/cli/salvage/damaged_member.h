@@ -38,7 +38,7 @@ struct DamagedMember {
   kv::StoredState state;
   int64_t scheduled_compaction = -1;
   int64_t finished_compaction = -1;
-  archive::Origin origin;
+  archive::SourceCluster origin;
 
   std::string log_folder;
   storage::WalContents log;

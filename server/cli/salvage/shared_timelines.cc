@@ -10,8 +10,8 @@ namespace pintle::server::cli {
 namespace {
 
 // The last revision that both histories share, by their IDs. nullopt: they are unrelated.
-std::optional<int64_t> LastSharedRevision(const archive::Origin& own,
-                                          const archive::Origin& other) {
+std::optional<int64_t> LastSharedRevision(const archive::SourceCluster& own,
+                                          const archive::SourceCluster& other) {
   if (own.timeline.id == other.timeline.id && !other.data_dirs.empty() &&
       !own.SharesDataWith(other))
     return std::nullopt;
@@ -27,9 +27,9 @@ std::optional<int64_t> LastSharedRevision(const archive::Origin& own,
 
 }  // namespace
 
-absl::StatusOr<SharedPast> SharedByTimelines(const DamagedMember& member, archive::Origin source,
-                                             bool is_backup) {
-  archive::Origin own = member.origin;
+absl::StatusOr<SharedPast> SharedByTimelines(const DamagedMember& member,
+                                             archive::SourceCluster source, bool is_backup) {
+  archive::SourceCluster own = member.origin;
   const auto list = replica::ReadMemberList(*member.store).value_or(replica::MemberList());
   for (const replica::ClusterMember& each : list.members)
     own.data_dirs.push_back(each.data_dir.low);

@@ -8,7 +8,7 @@
 namespace pintle::server::cli {
 
 // FAILED_PRECONDITION: they are unrelated.
-absl::StatusOr<SharedPast> SharedByTimelines(const DamagedMember& member, archive::Origin source,
-                                             bool is_backup);
+absl::StatusOr<SharedPast> SharedByTimelines(const DamagedMember& member,
+                                             archive::SourceCluster source, bool is_backup);
 
 }  // namespace pintle::server::cli

@@ -17,7 +17,7 @@ namespace pintle::server::cli {
 struct SourceEnd {
   std::string name;
   int64_t revision = 0;
-  archive::Origin origin;
+  archive::SourceCluster origin;
 };
 using SourceEnds = std::vector<SourceEnd>;
 

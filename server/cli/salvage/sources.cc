@@ -36,7 +36,7 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
   PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
-  archive::Origin& origin = head.origin;
+  archive::SourceCluster& origin = head.origin;
   if (moment.series != nullptr) origin.epochs = moment.series->epochs();
   // A salvaged backup may end with a raised revision, which is compacted and names no write.
   const SourceEnd end{name, moment.revision > head.first_readable ? moment.revision : 0, origin};

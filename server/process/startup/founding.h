@@ -49,7 +49,7 @@ bool IsEmptyStartRequested(const Config& config);
 
 // How the member names its --initial-cluster-token to others (replica/membership/member_ids.h).
 uint64_t ComparedTokenOf(const Config& config);
-// For archive::Origin. With Config::restore_id, the last one stands for that.
+// For archive::SourceCluster. With Config::restore_id, the last one stands for that.
 std::vector<uint64_t> SettingsIdsOf(const Config& config);
 // For replica::MemberOptions. Empty if the cluster came from etcd's files.
 std::vector<uint64_t> FoundersOf(const Config& config);

@@ -1,5 +1,6 @@
 """An archive that is ahead of the survivor, and members that have restored different revisions. The advice is followed."""
 
+import contextlib
 import re
 import shutil
 import socket
@@ -7,6 +8,7 @@ import tempfile
 from pathlib import Path
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, pairs, put, run_pintle
+from tests.lib import timers
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
@@ -139,7 +141,8 @@ class Recovery(ArchiveTest):
         self.start_survivor()
         self.finding("the archive was not checked")
         self.assertIn("the archive was not checked", self.pintle("member", "recover", "--dry-run", status=1))
-        with socket.create_server(("127.0.0.1", 0)) as silent:
+        with socket.create_server(("127.0.0.1", 0)) as silent, contextlib.ExitStack() as stack:
+            timers.shorten(stack.callback, {"archive.lead": 1})
             flags = [each for each in self.cluster.members[0].arguments[1:] if not each.startswith("--archive=")]
             credentials = Path(self.folder, "credentials")
             credentials.write_text("aws_access_key_id = id\naws_secret_access_key = secret\n")

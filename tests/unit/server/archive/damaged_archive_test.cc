@@ -246,7 +246,7 @@ TEST(Leaves, AMissingFileJustBeforeAForkHidesNoEarlierState) {
   ModelArchive archive;
   archive.BeginEpoch(1, 1);
   archive.Chain(1, 5);
-  const Origin shared = archive.origin;
+  const SourceCluster shared = archive.origin;
   for (const int64_t revision : {7, 8}) archive.Segment(revision, revision);
   archive.Base(9, 9);
   archive.origin = shared;
@@ -280,7 +280,7 @@ TEST(Leaves, LostSegmentsAfterAForkAreAFaultUntilTheyWouldHaveExpired) {
     ModelArchive archive;
     archive.origin.retention = absl::Seconds(retention_seconds);
     archive.BeginEpoch(1, 1);
-    const Origin original = archive.origin;
+    const SourceCluster original = archive.origin;
     archive.Chain(2, 4);
     archive.BeginEpoch(4, 4);
     archive.Segment(5, 5);
@@ -295,7 +295,7 @@ TEST(Leaves, WhatRetentionKeepsForClonesIsRestoredAndNoFault) {
   ModelArchive archive;
   archive.origin.retention = absl::Milliseconds(1);
   archive.BeginEpoch(1, 1);
-  const Origin original = archive.origin;
+  const SourceCluster original = archive.origin;
   for (const int64_t fork : {4, 12}) {
     archive.Chain(fork - 2, fork);
     archive.BeginEpoch(fork, fork);

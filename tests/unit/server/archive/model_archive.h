@@ -129,7 +129,7 @@ class ModelArchive {
 
   // Of the files that are written next.
   std::string series = kOne;
-  Origin origin{1, replica::FirstTimeline(1), {7}};
+  SourceCluster origin{1, replica::FirstTimeline(1), {7}};
   std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
   std::set<kv::LeaseId> leases;                                // in a base
   uint64_t writer = 0;                                         // 0: each has another
