@@ -16,15 +16,20 @@ namespace {
 
 using LeaseTime = LocalMember::LeaseTime;
 
-// VirtualMember's options.
-constexpr absl::Duration kCheckpointInterval = absl::Minutes(5);
-constexpr absl::Duration kElectionTimeout = absl::Seconds(1);
-constexpr absl::Duration kTtl = absl::Seconds(1200);
+// A tenth of the default, since every tick of virtual time costs CPU time.
+constexpr absl::Duration kCheckpointInterval = absl::Seconds(30);
+constexpr absl::Duration kElectionTimeout = absl::Seconds(1);  // VirtualMember's
+constexpr absl::Duration kTtl = absl::Seconds(120);
 constexpr kv::LeaseId kLease(7);
 
 class LeasesTest : public ::testing::Test {
  protected:
   LeasesTest() {
+    for (size_t place = 0; place < VirtualCluster::kMembers; ++place) {
+      cluster_.Crash(place);
+      cluster_.member(place).CheckpointLeasesEvery(kCheckpointInterval);
+      cluster_.member(place).Start();
+    }
     leader_ = cluster_.RunUntilLeader();
     RunFor(absl::Seconds(2));
     etcdserverpb::LeaseGrantRequest grant;
@@ -96,7 +101,7 @@ TEST_F(LeasesTest, AChangeOfLeadersProlongsByAnIntervalAndAnElectionTimeoutAtMos
 
 TEST_F(LeasesTest, ARenewalAfterACheckpointIsReplicatedBeforeItIsPromised) {
   HangDisks();
-  EXPECT_EQ(KeepAlive(), 1200) << "nothing is written down yet: the leader's word is enough";
+  EXPECT_EQ(KeepAlive(), 120) << "nothing is written down yet: the leader's word is enough";
   cluster_.FreeDisks();
   RunFor(kCheckpointInterval + absl::Seconds(1));
   HangDisks();
@@ -105,12 +110,12 @@ TEST_F(LeasesTest, ARenewalAfterACheckpointIsReplicatedBeforeItIsPromised) {
   EXPECT_EQ(renewed_, std::nullopt);
   cluster_.FreeDisks();
   cluster_.Run(2);
-  EXPECT_EQ(renewed_, 1200);
+  EXPECT_EQ(renewed_, 120);
   HangDisks();
-  EXPECT_EQ(KeepAlive(), 1200) << "and from now on it is enough again";
+  EXPECT_EQ(KeepAlive(), 120) << "and from now on it is enough again";
   cluster_.FreeDisks();
   ChangeLeaders();
-  EXPECT_GE(TimeToLive().ttl_seconds, 1200) << "what was promised is kept by the next leader";
+  EXPECT_GE(TimeToLive().ttl_seconds, 120) << "what was promised is kept by the next leader";
 }
 
 // The renewal is in the log before the revocation, and its answer would come when both are there.
@@ -165,7 +170,7 @@ TEST_F(LeasesTest, AnExpiredLeaseIsToldUntilItIsRevoked) {
   HangDisks();
   RunFor(absl::Milliseconds(2500));
   LeaseTime time = TimeToLive();
-  EXPECT_EQ(time.granted_ttl_seconds, 1200);
+  EXPECT_EQ(time.granted_ttl_seconds, 120);
   EXPECT_LE(time.ttl_seconds, 0);
   EXPECT_EQ(KeepAlive(), std::nullopt) << "the next leader could still renew it";
   cluster_.FreeDisks();
@@ -194,11 +199,11 @@ TEST_F(LeasesTest, BatchAfterCheckpointsIsKeptByTheNextLeader) {
     ttls = *result;
   });
   cluster_.Run(3);
-  std::vector<int64_t> expected(ids.size(), 1200);
+  std::vector<int64_t> expected(ids.size(), 120);
   expected[0] = 0;
   EXPECT_EQ(ttls, expected);
   ChangeLeaders();
-  EXPECT_GE(TimeToLive().ttl_seconds, 1200);
+  EXPECT_GE(TimeToLive().ttl_seconds, 120);
 }
 
 }  // namespace

@@ -706,7 +706,8 @@ TEST_F(PeerTransportTest, WhoSpeaksHttpGetsAPage) {
   EXPECT_THAT(ask("GET /raft", end), HasSubstr("404 page not found\n"));
   EXPECT_THAT(ask("GET /pag", end), HasSubstr("HTTP/1.1 404"));
   EXPECT_THAT(ask("GET ", "\r\n\r\n"), HasSubstr("HTTP/1.1 404"));
-  EXPECT_THAT(ask("GET /page HTTP/1.1\r\n", std::string(5000, 'x')), Not(HasSubstr(" 200 ")));
+  EXPECT_THAT(ask("GET /page HTTP/1.1\r\n", std::string(kLargestHelloBytes, 'x')),
+              Not(HasSubstr(" 200 ")));
   // A member that has greeted speaks frames.
   Stranger greeted(ports_[0]);
   greeted.Greet(kGoodHello);

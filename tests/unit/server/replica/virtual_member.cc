@@ -63,6 +63,7 @@ MemberOptions VirtualMember::Options() {
   options.wal = {.first_segment_bytes = 4096, .largest_segment_bytes = 8192, .sector_bytes = 512};
   options.retention = retention_;
   options.avoid_leadership = avoids_leadership_;
+  options.lease_checkpoint_interval = checkpoint_interval_;
   options.force_new_cluster = force_alone_;
   options.feature_level = feature_level_;
   options.content_check_interval = absl::Seconds(20);  // of a clock that mostly stands still

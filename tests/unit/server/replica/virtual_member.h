@@ -133,6 +133,9 @@ class VirtualMember {
   // From the next start on: --force-new-cluster.
   void ForceAlone(bool on = true) { force_alone_ = on; }
   void AvoidLeadership() { avoids_leadership_ = true; }  // likewise
+  void CheckpointLeasesEvery(absl::Duration interval) {
+    checkpoint_interval_ = interval;
+  }  // likewise
   // From the next start on. A level above kFeatureLevel stands for a later release.
   void RunRelease(uint32_t feature_level) { feature_level_ = feature_level; }
   void SeePeers(std::map<uint64_t, uint32_t> levels) { outbox_.peer_levels = std::move(levels); }
@@ -212,6 +215,7 @@ class VirtualMember {
   bool crashing_ = false;
   bool force_alone_ = false;
   bool avoids_leadership_ = false;
+  absl::Duration checkpoint_interval_ = MemberOptions().lease_checkpoint_interval;
   uint32_t feature_level_ = kFeatureLevel;
   std::function<void(MemberOptions&)> configure_;
   std::unique_ptr<Member> member_;
