@@ -155,7 +155,7 @@ void AddLatencyFindings(const json& top, std::vector<Finding>& findings) {
 void AddCauses(const json& top, std::vector<Finding>& findings) {
   try {
     for (Finding& finding : findings) {
-      if (finding.kind.topic == "space" && finding.kind != kinds::kBudgetNearlyFull &&
+      if (finding.kind.is_about_space() && finding.kind != kinds::kBudgetNearlyFull &&
           finding.remedy != Finding::Remedy::kDisarm)
         ExplainSpace(top, finding);
     }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/shell_word.h"
 #include "server/activity/printable.h"
 #include "server/convert/backup/status_text.h"
@@ -18,6 +19,7 @@
 #include "server/health/restores.h"
 #include "server/health/serving.h"
 #include "server/replica/space_report.h"
+#include "server/replica/timelines/comparison.h"
 
 namespace pintle::server::health {
 namespace {
@@ -287,7 +289,7 @@ void DiagnoseBackups(const Survey& survey, Findings& found) {
     if (details == nullptr) return;
     if (details->backup_max_age > absl::ZeroDuration())
       allowed = std::min(allowed, details->backup_max_age);
-    cluster_age = std::max({cluster_age, details->uptime, details->data_age});
+    cluster_age = std::max({cluster_age, details->uptime, details->data_dir_age});
   }
   // An archive that cannot restore anything is a problem of its own.
   const bool has_archive = survey.BestArchive() != nullptr;
@@ -407,14 +409,18 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseContentChecks(survey, found);
   DiagnoseBackups(survey, found);
   DiagnoseArchive(survey, found);
+  for (const Finding& each : found) {
+    PINTLE_CHECK(!each.kind.name.empty(), "scripts tell findings apart by their kinds");
+    PINTLE_CHECK(each.level != Finding::Level::kOk, "a healthy cluster has no findings");
+  }
   SortProblemsFirst(found);
   return found;
 }
 
 bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings) {
-  // Where the backups are kept says nothing about the cluster itself, nor do its clients.
+  // Neither the place of the backups nor a client's certificate is part of the cluster itself.
   const auto is_outside = [](const Finding& each) {
-    return each.kind.topic == "offsite" ||
+    return each.kind.is_about_backup_location() ||
            (each.kind == kinds::kClientCertificateExpiring && !each.is_problem());
   };
   return survey.write && survey.write->passed() && std::ranges::all_of(findings, is_outside);

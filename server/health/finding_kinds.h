@@ -10,6 +10,11 @@ struct FindingKind {
   std::string_view name;
   std::string_view topic;  // groups related kinds; a label of the metric pintle_health_findings
 
+  // The store's or a disk's, which `pintle top` can explain.
+  bool is_about_space() const { return topic == "space"; }
+  // Where the backups are kept, which says nothing about the cluster itself.
+  bool is_about_backup_location() const { return topic == "offsite"; }
+
   friend bool operator==(const FindingKind&, const FindingKind&) = default;
 };
 

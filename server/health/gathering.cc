@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/check.h"
 #include "net/io/connect_failure.h"
 
 namespace pintle::server::health {
@@ -59,6 +60,7 @@ MemberReport ReportOn(const replica::ClusterMember& member, uint64_t cluster_id,
   report.url = UrlOfMember(report, cluster_id, responses);
   if (report.url.empty()) {
     for (const std::string& url : member.peer_urls) {
+      PINTLE_CHECK(responses.contains(url), "every listed URL has been asked");
       const PeerResponse& other = responses.at(url);
       report.error = absl::StrCat(url, ": ", other.WhyNotOf(cluster_id));
       report.has_tls_error =

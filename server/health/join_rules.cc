@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/health/links.h"
@@ -141,6 +142,8 @@ absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self) {
   }
   steps.keeps_data = steps.own != steps.old && self.data.BelongsTo(survey, steps.own) &&
                      !self.precedes_restore && !HasPartedFrom(self.data, survey);
+  PINTLE_CHECK(!steps.keeps_data || !steps.adds(), "a member with a new ID starts without data");
+  PINTLE_CHECK(!steps.keeps_data || !self.data.has_yielded(), "data that has yielded never joins");
   return steps;
 }
 

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
-#include "server/replica/previous_release/peer_protocol.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 
 namespace pintle::server::health {
 namespace {
@@ -53,7 +53,7 @@ constexpr auto kDetailsFields = [](auto& details, auto visit) {
   visit("authRevision", details.auth_revision);
   visit("expiringClients", details.expiring_clients);
   visit("uptimeSeconds", details.uptime);
-  visit("dataAgeSeconds", details.data_age);
+  visit("dataAgeSeconds", details.data_dir_age);
   visit("checkIntervalSeconds", details.check_interval);
   visit("checkAgeSeconds", details.check_age);
   visit("backupMaxAgeSeconds", details.backup_max_age);
@@ -124,7 +124,6 @@ archive::Report ParseArchive(const json& object) {
   archive::Report report{.oldest = ParsePoint(object, "oldest"),
                          .newest = ParsePoint(object, "newest")};
   kArchiveFields(report, FieldReader{object});
-  report.is_stuck |= report.error.starts_with(replica::previous_release::kStuckArchiveError);
   for (const json& gap : object.value("gaps", json::array())) {
     const std::optional<archive::Point> from = ParsePoint(gap, "from");
     const std::optional<archive::Point> to = ParsePoint(gap, "to");

@@ -70,7 +70,7 @@ struct Details {
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
-  absl::Duration data_age{};        // of its data directory; 0: a release up to 1.2.0
+  absl::Duration data_dir_age{};    // also after a restore; 0: a release up to 1.2.0
   absl::Duration check_interval{};  // of content checks; 0: none
   std::optional<absl::Duration> check_age{};
   absl::Duration backup_max_age{};

@@ -5,6 +5,7 @@
 
 #include "base/shell_word.h"
 #include "server/replica/member/member.h"
+#include "server/replica/timelines/fork_file.h"
 
 namespace pintle::server::health {
 namespace {
@@ -84,9 +85,6 @@ Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data) {
         return each.details() != nullptr && each.details()->timeline_status.restored_latest &&
                each.details()->timeline_status.timeline.id == timelines.front().timeline.id;
       });
-  if (cluster.is_running)
-    cluster.timelines =
-        previous_release::RecordOfCluster(survey, timelines.front(), *data.identity);
   return cluster;
 }
 
@@ -105,15 +103,12 @@ OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& 
       view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
   return {.revision = view->revision(),
           .epochs = data.ReplayedEpochs(),
-          .timelines = {replayed.timelines().stored_lineage(), stored ? stored->id : 0,
-                        replayed.timelines().timeline_status().history},
           .is_final = true,
           .is_unused = is_empty || (stored && stored->is_pending())};
 }
 
 replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own) {
-  if (own.epochs.empty() || successor.epochs.empty())
-    return WritesOnlyIn(own.timelines.lineage, successor.timelines.lineage);
+  if (own.epochs.empty()) return {.is_exact = false};
   return WritesOnlyIn(own.epochs, successor.epochs);
 }
 
@@ -137,10 +132,10 @@ replica::EpochChain BeforeRestoreOf(const Successor& successor, const replica::E
   return own;
 }
 
-// The count leaves out users, roles and leases, which take no revision.
+// The count of writes is not enough, because users, roles and leases take no revision. A member
+// that runs may still take writes, and a backup may have lost values of the history that it names.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
-  const bool is_within = own.epochs.empty() ? own.timelines.IsWithinRunning(successor.timelines)
-                                            : Compare(own.epochs, successor.epochs).is_within();
+  const bool is_within = Compare(own.epochs, successor.epochs).is_within();
   const bool is_contained = is_within && own.is_final && successor.is_running;
   return WritesLackedBy(successor, own).writes > 0 || !(own.is_unused || is_contained);
 }

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "server/convert/offline/stopped_member.h"
-#include "server/health/previous_release/timeline_record.h"
 #include "server/health/survey.h"
 #include "server/replica/timelines/fork.h"
 
@@ -35,7 +34,6 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
 struct Successor {
   std::string name;  // "the cluster"
   replica::EpochChain epochs{};
-  previous_release::TimelineRecord timelines{};
   bool is_running = false;  // a backup may have lost values of the history that it names
   bool is_latest = false;   // it is, or was restored from, what was taken for the newest state
 };
@@ -44,7 +42,6 @@ Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data);
 struct OwnHistory {
   int64_t revision = 0;  // 0: unknown
   replica::EpochChain epochs{};
-  previous_release::TimelineRecord timelines{};
   bool is_final = false;   // the member has stopped
   bool is_unused = false;  // no client has written to it
 };
@@ -52,12 +49,14 @@ struct OwnHistory {
 std::optional<replica::Timeline> StoredTimeline(offline::StoppedMember& data);
 OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& replayed,
                      const std::optional<replica::Timeline>& stored);
+// Zero also if `own` has no epochs, by which to count them.
 replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own);
 // The writes with which `own` went on from the state that the successor took for the newest.
 int64_t WritesAfterLatest(const Successor& successor, const replica::EpochChain& own);
 // Without the epochs that began after the successor's restore, by the members' clocks.
 replica::EpochChain BeforeRestoreOf(const Successor& successor, const replica::EpochChain& own);
-// If so, the data is saved as a backup before it is replaced.
+// If so, the data is saved as a backup before it is replaced. Unless no client has written to it,
+// only the epochs of both can show that nothing is lacking.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own);
 
 }  // namespace pintle::server::health

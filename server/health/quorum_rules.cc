@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "server/health/serving.h"
 
 namespace pintle::server::health {
@@ -41,6 +42,7 @@ absl::StatusOr<const MemberReport*> FindSurvivor(const Survey& survey, uint64_t 
 }
 
 absl::Status CheckSurvivor(const Survey& survey, const MemberReport& own) {
+  PINTLE_CHECK(own.responds, "a survivor that is stopped has no report to check");
   if (MajorityRuns(survey, own.member.id)) {
     return Obstacle("a majority of the members is running, but has no leader",
                     "Wait for the election. If there is none, `pintle status` says what to do.");
@@ -54,6 +56,7 @@ absl::Status CheckSurvivor(const Survey& survey, const MemberReport& own) {
                     kHangingDiskAdvice);
   }
   const MemberReport* best = survey.BestSurvivor(&own);
+  PINTLE_CHECK(best != nullptr, "at least this member responds");
   if (best == &own) return absl::OkStatus();
   return Obstacle(absl::StrCat(best->label(), " is ahead of this member, or in a better state"),
                   absl::StrCat("Run this command on ", best->label(), "."));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 
 namespace pintle::server::health {
 
@@ -27,7 +28,9 @@ bool Survey::HasQuorum() const {
     if (!report.facts) continue;
     // A leader steps down without a quorum, even if this machine cannot reach the others.
     if (report.facts->has_leader) return true;
-    if (report.votes() && report.responds) --voters.responding;
+    if (!report.votes() || !report.responds) continue;
+    PINTLE_CHECK(voters.responding > 0, "CountVoters has counted this member");
+    --voters.responding;
   }
   return voters.majority_responds();
 }
@@ -87,7 +90,10 @@ const MemberReport* Survey::BestSurvivor(const MemberReport* preferred) const {
 }
 
 uint64_t Survey::LagOf(const MemberReport& report) const {
-  return report.responds ? Newest()->applied - report.applied : 0;
+  if (!report.responds) return 0;
+  const MemberReport* newest = Newest();
+  PINTLE_CHECK(newest != nullptr && newest->applied >= report.applied, "it is of this survey");
+  return newest->applied - report.applied;
 }
 
 const Details* Survey::BestArchive() const {

@@ -131,7 +131,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
         std::max(absl::Now() - details.archive->newest->time, absl::ZeroDuration());
   details.expiring_clients = net::ExpiringClients(absl::Now());
   details.uptime = now - started_;
-  details.data_age = std::max(absl::Now() - data_created_, absl::ZeroDuration());
+  details.data_dir_age = std::max(absl::Now() - data_created_, absl::ZeroDuration());
   if (const int64_t compared = member.counters().content_compared_ns; compared != 0)
     details.check_age = now - absl::FromUnixNanos(compared);
   const base::MutexLock lock(mutex_);

@@ -93,12 +93,14 @@ pintle_sources(pintle_member
     store/store_repair.cc
     time/cluster_clock.cc
     time/journal.cc
-    timelines/fork.cc
+    timelines/comparison.cc
+    timelines/fork_rules.cc
     timelines/history_guard.cc
     timelines/refounding.cc
-    timelines/timeline_status.cc
-    timelines/timeline_status_file.cc
     timelines/timeline_keeper.cc
+    timelines/timeline_state.cc
+    timelines/timeline_status_codec.cc
+    timelines/timeline_status_file.cc
     workers/apply_worker.cc
     workers/driver.cc
     workers/housekeeping.cc
@@ -124,11 +126,12 @@ pintle_sources(pintle_member
     membership/fixed_layouts.cc
     membership/member_codec.cc
     membership/timeline.cc
-    previous_release/history.cc
     peers/asio_peer_processes.cc
     peers/fixed_hello.cc
     peers/peer_codec.cc
     peers/peer_processes.cc
-    previous_release/timeline_writes.cc
     time/median_clock.cc
+    timelines/fork.cc
+    timelines/fork_file.cc
+    timelines/refusals.cc
     workers/level_keeper.cc)

@@ -13,6 +13,7 @@
 #include "server/convert/backup/etcd_export.h"
 #include "server/convert/backup/restore.h"
 #include "server/replica/membership/member_list.h"
+#include "server/replica/timelines/fork_file.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/store/segment_store.h"
 #include "tests/sim/manifest_on_disk.h"

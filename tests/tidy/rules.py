@@ -84,7 +84,7 @@ LAYERS = {
     "server/": ["storage", "replica", "activity", "convert", "archive", "etcd", "health", "metrics", "kube", "undo", "process", ".", "cli"],
     "server/convert/": ["backup", "conversion", "offline", "takeover"],
     "server/process/": ["webui", "keyring", "config", "logging", "startup", ".", "api"],
-    "server/replica/": [".", "codec", "lineage", "membership", "previous_release", "peers", "core", "cluster", "time",
+    "server/replica/": [".", "codec", "lineage", "membership", "peers", "core", "cluster", "time",
                         "timelines", "store", "recovery", "space", "integrity", "damage", "snapshots", "requests", "leases",
                         "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],

@@ -122,10 +122,7 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
   PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
                           backup::StatusOf(snapshot, request.progress));
   Successor successor{.name = "the backup", .is_latest = request.is_latest};
-  if (origin) {
-    successor.epochs = origin->epochs;
-    successor.timelines.lineage = origin->timeline.LineageAt(status.revision);
-  }
+  if (origin) successor.epochs = origin->epochs;
   if (request.is_latest) {
     NoteNewerMembers(SurveyOwnCluster(installation, connector).value_or(Survey()),
                      installation.config.initial_advertise_peer_urls, successor, plan);

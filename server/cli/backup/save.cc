@@ -119,7 +119,9 @@ absl::StatusOr<std::optional<BackupLineage>> LineageOfMember(Client& client) {
   BackupLineage lineage{{.cluster_id = timeline_status.cluster_id,
                          .timeline = timeline_status.timeline,
                          .epochs = timeline_status.epochs.chain},
-                        timeline_status.committed().index.value()};
+                        timeline_status.epochs.last().index.value()};
+  // A member of release 1.3.0 has no epochs below feature level 6.
+  if (saved->progress) lineage.index = std::max(lineage.index, saved->progress->committed.index);
   lineage.origin.epochs.end.revision = timeline_status.revision;
   for (const replica::TimelineStatus::Listed& each : timeline_status.listed)
     lineage.origin.data_dirs.push_back(each.data_dir);

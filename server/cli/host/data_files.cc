@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "server/convert/takeover/layout.h"
 #include "server/convert/takeover/live_files.h"
+#include "server/replica/timelines/fork_file.h"
 #include "server/storage/foreign_files.h"
 #include "server/storage/peer_notes.h"
 #include "server/storage/set_aside.h"

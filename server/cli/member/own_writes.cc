@@ -36,7 +36,7 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
       const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
       if (!facts.ok() || !facts->details) continue;
       if (const replica::TimelineStatus& own = facts->details->timeline_status; own.is_complete)
-        return OwnHistory{own.revision, own.epochs.chain, {own.lineage()}};
+        return OwnHistory{own.revision, own.epochs.chain};
     }
     return OwnHistory();
   }

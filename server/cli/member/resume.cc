@@ -12,6 +12,7 @@
 #include "server/cli/member/procedures.h"
 #include "server/cli/member/recovery_rules.h"
 #include "server/health/own_data.h"
+#include "server/replica/timelines/fork_file.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -52,7 +52,7 @@ void AddArchiveLead(const Installation& installation, StatusReport& report) {
 // It fails for a user who is not root, and with older releases. The findings then stay as they are.
 void ExplainFindings(Client& client, std::vector<Finding>& findings) {
   const bool with_keys =
-      std::ranges::any_of(findings, [](const Finding& each) { return each.kind.topic == "space"; });
+      std::ranges::any_of(findings, [](const Finding& each) { return each.kind.is_about_space(); });
   if (const auto top = FetchTop(client, with_keys); top.ok()) health::AddCauses(*top, findings);
 }
 

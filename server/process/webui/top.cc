@@ -133,7 +133,7 @@ json Top::Tables() {
     top["store"] = KeysJson(*sizes);
   std::vector<health::Finding> findings = deps_.diagnose();
   std::erase_if(findings, [](const health::Finding& each) {
-    return each.kind.topic != "space" && each.kind.topic != "disk";
+    return !each.kind.is_about_space() && each.kind.topic != "disk";
   });
   health::AddCauses(top, findings);
   top["findings"] = health::FindingsJson(findings);

@@ -123,6 +123,12 @@ EpochChain Cluster::epochs() const {
   return epochs_;
 }
 
+EpochChain Cluster::epochs_of_timeline() const {
+  const std::lock_guard lock(mutex_);
+  const bool is_pending = timeline_->is_pending() && !WasSkipped(*timeline_, *list_);
+  return is_pending ? EpochChain() : epochs_;
+}
+
 absl::StatusOr<EpochChain> ReadEpochChain(const kv::BackendReader& store) {
   const auto read = [&](const std::string& key) -> absl::StatusOr<std::string> {
     absl::StatusOr<std::string> value = store.Get(key);
@@ -254,6 +260,7 @@ bool Cluster::BeginTimeline(std::string_view body, raft::EntryId entry) {
   {
     const std::lock_guard lock(mutex_);
     timeline_ = std::make_shared<const Timeline>(std::move(next));
+    epochs_ = applied_epochs_;
   }
   UpdateTakesStamps();
   // Release 1.2.0 can be asked to recover a member whose list is only in a log that it cannot

@@ -75,8 +75,12 @@ class Cluster {
   std::vector<ClusterMember> members() const { return list()->members; }  // sorted by id
   std::vector<raft::MemberId> voters() const;
   std::shared_ptr<const Timeline> timeline() const;
-  // As of the last batch.
+  // As of the last batch, or of the timeline's beginning within it. A restored store has the epochs
+  // of its backup until its timeline begins.
   EpochChain epochs() const;
+  // The same, but empty until then, because the backup's epochs describe another log. A timeline is
+  // published together with its first epoch, so these never belong to an earlier one.
+  EpochChain epochs_of_timeline() const;
   // Of the newest epoch that is applied; 0: there is none.
   uint64_t epoch_id() const { return epoch_id_; }
   // A stamp with this ID would begin an epoch.

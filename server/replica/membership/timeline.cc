@@ -145,7 +145,7 @@ std::string WriteCount::Text() const {
 }
 
 WriteCount WritesOnlyIn(const EpochChain& own, const EpochChain& other) {
-  PINTLE_CHECK(!own.empty(), "a copy without epochs is counted by its timelines");
+  PINTLE_CHECK(!own.empty(), "only epochs can count writes");
   const Relation relation = Compare(own, other);
   const int64_t writes = WritesAfter(relation, own);
   if (relation.common_epoch != 0) return {writes};

@@ -3,18 +3,13 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
-#include "base/status_macros.h"
-#include "server/storage/layout.h"
-#include "server/storage/log/checked_text.h"
+#include "server/replica/timelines/comparison.h"
 
 namespace pintle::server::replica {
 namespace {
 
-constexpr char kForkHeader[] = "pintle timelines met";
 constexpr char kRestoreInstead[] =
     "do the same, and then restore the cluster from that backup with `pintle snapshot restore`";
 
@@ -37,8 +32,7 @@ std::string RefoundingText(const TimelineStatus& stopped, const TimelineStatus& 
   return absl::StrFormat(
       "%1$s belongs to a cluster that was founded on empty data directories, but %2$s has older "
       "data. %1$s has stopped and keeps its data, at revision %3$d; %2$s keeps running, at "
-      "revision "
-      "%4$d",
+      "revision %4$d",
       stopped.member.name, serving.member.name, stopped.revision, serving.revision);
 }
 
@@ -112,8 +106,9 @@ std::string Fork::Advice() const {
 
 // A member that has joined the serving side has a new ID there, so it is known by its address.
 bool Fork::CanResume() const {
+  // Clients of the serving history would see its revisions again, with other writes.
   if (reuses_revisions() && !is_refounding()) return false;
-  // An older side still lists the members that have left it.
+  // An older side still lists the members that have left it, so its list says nothing about them.
   const bool lists_only_its_own = !reuses_revisions() && IsNewer(serving(), stopped());
   const auto is_left = [&](uint64_t id) {
     if (id == stopped().member.id) return true;
@@ -145,39 +140,6 @@ Fork Resumed(Fork fork) {
   own.rival = fork.other.timeline.id;
   fork.outcome = Fork::Outcome::kResumed;
   return fork;
-}
-
-std::string ForkPath(const std::string& data_dir) { return data_dir + storage::kForkPath; }
-
-absl::StatusOr<std::optional<Fork>> ReadFork(storage::FileSystem& files,
-                                             const std::string& data_dir) {
-  const std::string path = ForkPath(data_dir);
-  if (!files.Exists(path)) return std::nullopt;
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, files.ReadWhole(path));
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  Fork fork;
-  int outcome = 0;
-  int64_t seconds = 0;
-  if (!storage::IsIntact(text) || lines.size() < 5 || lines[0] != kForkHeader ||
-      !absl::SimpleAtoi(lines[1], &outcome) || outcome < 1 || outcome > 3 ||
-      !absl::SimpleAtoi(lines[2], &seconds) || !ParseTimelineStatusLine(lines[3], fork.own) ||
-      !ParseTimelineStatusLine(lines[4], fork.other)) {
-    return absl::DataLossError(absl::StrCat(
-        path,
-        " is corrupt, so this member may have yielded to another timeline. Check `pintle "
-        "status` on the other members, then delete the file"));
-  }
-  fork.outcome = static_cast<Fork::Outcome>(outcome);
-  fork.time = absl::FromUnixSeconds(seconds);
-  return fork;
-}
-
-absl::Status WriteFork(storage::FileSystem& files, const std::string& data_dir, const Fork& fork) {
-  return storage::WriteDurably(files, ForkPath(data_dir),
-                               storage::WithChecksum(absl::StrFormat(
-                                   "%s\n%d\n%d\n%s\n%s\n", kForkHeader,
-                                   static_cast<int>(fork.outcome), absl::ToUnixSeconds(fork.time),
-                                   TimelineStatusLine(fork.own), TimelineStatusLine(fork.other))));
 }
 
 }  // namespace pintle::server::replica

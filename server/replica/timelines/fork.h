@@ -1,16 +1,14 @@
-// Fork: the outcome when this member last met another timeline or history. It is kept in the
-// data directory, so that a member that has yielded stays stopped (docs/formats/data-dir.md).
+// Fork: the outcome when this member last met another timeline or history, and what it means for
+// the operator. A plain value; fork_file.h stores it.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 
-#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "server/replica/timelines/refounding.h"
 #include "server/replica/timelines/timeline_status.h"
-#include "server/storage/file_system.h"
 
 namespace pintle::server::replica {
 
@@ -43,11 +41,5 @@ struct Fork {
 
 // After `pintle member resume`: the member starts again, and outranks the other timeline.
 Fork Resumed(Fork fork);
-
-std::string ForkPath(const std::string& data_dir);
-// nullopt: there was none. DATA_LOSS: the file is corrupt.
-absl::StatusOr<std::optional<Fork>> ReadFork(storage::FileSystem& files,
-                                             const std::string& data_dir);
-absl::Status WriteFork(storage::FileSystem& files, const std::string& data_dir, const Fork& fork);
 
 }  // namespace pintle::server::replica

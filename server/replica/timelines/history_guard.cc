@@ -8,8 +8,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "proto/pintle/peer.pb.h"
+#include "server/replica/timelines/comparison.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -18,7 +21,8 @@ constexpr absl::Duration kExchangeInterval = absl::Seconds(1);
 constexpr absl::Duration kForeignFor = absl::Seconds(5);
 constexpr absl::Duration kSetAsideInterval = absl::Seconds(10);
 
-// Members whose disks were rolled back can elect one. Raft would abort.
+// Members whose disks were rolled back have forgotten their votes, and can elect a second leader of
+// one term. Raft takes that for a broken invariant and aborts, so it must not see the message.
 bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node) {
   const bool is_from_leader = std::holds_alternative<raft::AppendEntries>(message.body) ||
                               std::holds_alternative<raft::Heartbeat>(message.body) ||
@@ -29,7 +33,8 @@ bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node)
   return leader != raft::kNoMember && leader != message.from;
 }
 
-// Two entries with the same ID. Those of etcd's log and of release 1.2.0 may differ harmlessly.
+// For two entries with the same ID. Only requests and stamps are compared, because the entries of
+// etcd's log and the empty entries of release 1.2.0 may differ between members of one history.
 bool HaveOtherContent(const raft::Entry& a, const raft::Entry& b) {
   const auto is_stamp = [](const raft::Entry& entry) {
     return entry.kind == raft::EntryKind::kNoOp && !entry.bytes().empty();
@@ -40,19 +45,17 @@ bool HaveOtherContent(const raft::Entry& a, const raft::Entry& b) {
 }  // namespace
 
 void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logged) {
-  const TimelineStatus saved = deps_.timelines.timeline_status();
-  log_ = {.epochs = saved.epochs, .history = saved.history};
+  log_ = {.epochs = deps_.timelines.timeline_status().epochs};
   // The file is written independently of the WAL, which may have lost the entry since.
   if (const raft::EntryId last = log_.epochs.last();
       last.index > node.commit_index() && node.TermAt(last.index) != last.term)
     log_.epochs = {};
-  log_.history.LimitTo(node);
+  committed_ = log_.epochs.last();
   // After a torn write, Raft distrusts the WAL's commit index. But no leader can have replaced an
   // entry of the current term.
   const raft::Index commit = logged.commit_index;
-  if (commit > log_.history.last().index && node.TermAt(commit) == logged.term)
-    log_.history.Add(logged.term, {commit, commit});
-  committed_ = std::max(log_.epochs.last(), log_.history.last());
+  if (commit > committed_.index && node.TermAt(commit) == logged.term)
+    committed_ = {logged.term, commit};
   Summarize(node);
   min_read_index_ = committed_.index;
 }
@@ -65,14 +68,7 @@ void HistoryGuard::NoteCommit(const raft::RawNode& node) {
 
 void HistoryGuard::Summarize(const raft::RawNode& node) {
   NoteCommit(node);
-  // Until its timeline begins, a restored store has the chain of another log.
-  if (!deps_.cluster.timeline()->is_pending()) {
-    EpochChain applied = deps_.cluster.epochs();
-    // That chain is replaced only at the end of the batch that begins the timeline.
-    if (!applied.empty() && applied.epochs.back().id != deps_.cluster.epoch_id()) applied = {};
-    log_.epochs.Update(applied, node, committed_.index);
-  }
-  log_.history.Extend(node);
+  log_.epochs.Update(deps_.cluster.epochs_of_timeline(), node, committed_.index);
   log_.last_term = node.last_entry().term;
   if (log_.refuted_term <= log_.last_term) log_.refuted_term = {};
   deps_.timelines.SetLog(log_);
@@ -82,9 +78,7 @@ void HistoryGuard::Tick(const raft::RawNode& node) {
   const raft::Index saved =
       std::max(node.persisted_index(), raft::Index(deps_.store.durable_sequence().value()));
   log_.has_unsaved_commits = saved < std::exchange(commit_at_last_tick_, node.commit_index());
-  const raft::Index known = log_.history.last().index;
   Summarize(node);
-  const bool has_new_gap = known < std::min(node.first_index() - 1, committed_.index);
   const absl::Time now = deps_.clock.Now();
   const raft::MemberId leader = node.soft_state().leader;
   if (leader == raft::kNoMember) min_read_index_ = committed_.index;
@@ -92,7 +86,7 @@ void HistoryGuard::Tick(const raft::RawNode& node) {
   std::erase_if(foreign_, [now](const auto& peer) { return now - peer.second > kForeignFor; });
   in_dispute_ = rival_ || now - asked_for_snapshot_at_ <= kForeignFor ||
                 (leader == raft::kNoMember ? !foreign_.empty() : foreign_.contains(leader));
-  if (now < next_exchange_ && !has_new_gap) return;
+  if (now < next_exchange_) return;
   next_exchange_ = now + kExchangeInterval;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   for (const ClusterMember& member : list->members) {
@@ -118,12 +112,15 @@ bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& nod
     in_dispute_ = true;
     return false;
   }
-  // A lower index is late, or comes from a leader with a shorter log that uses a term again.
+  // A read index below what this member had committed would give a stale read. Such a response is
+  // late, or comes from a leader with a shorter log that uses a term again.
   if (const auto* read = std::get_if<raft::ReadIndexResponse>(&message.body))
     return read->read_index >= min_read_index_;
   if (std::holds_alternative<raft::AppendEntries>(message.body) ||
       std::holds_alternative<raft::Heartbeat>(message.body))
     return message.term == followed_term_ || MayFollow(message, node);
+  // A snapshot replaces the store, so its first chunk waits until the histories have been compared.
+  // A member that has committed nothing has nothing to lose.
   const auto* chunk = std::get_if<raft::InstallSnapshot>(&message.body);
   if (chunk == nullptr || chunk->transfer_id == checked_transfer_ || committed_ == raft::EntryId{})
     return true;
@@ -135,7 +132,8 @@ bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& nod
 // The leader's log may reach further back than its chain. Raft would then append to this log after
 // matching one term and index, which a second history can have too.
 bool HistoryGuard::MayFollow(const raft::Message& message, const raft::RawNode& node) {
-  // The summary may be from before a snapshot.
+  PINTLE_CHECK(message.term >= node.term(), "Admits leaves a deposed leader to Raft");
+  // The summary may be from before a snapshot, so it is renewed before a leader is turned away.
   if (deps_.timelines.IsFarBehind(message.from)) Summarize(node);
   if (!deps_.timelines.IsFarBehind(message.from)) {
     const auto* append = std::get_if<raft::AppendEntries>(&message.body);
@@ -173,11 +171,14 @@ bool HistoryGuard::Contradicts(const raft::AppendEntries& append, const raft::Ra
     if (index < node.first_index() || node.TermAt(index) != entry.id.term) return false;
     own.clear();
     node.ReadLog({index, index}, own);
+    PINTLE_CHECK(own.size() == 1, "the log has every entry whose term it knows, but for its base");
     return HaveOtherContent(entry, own.front());
   });
 }
 
-// Terms never fall along a log, which decides where the log is compacted.
+// Where the log is compacted, this member no longer knows the entry's term. But terms never fall
+// along a log, so an entry before the last committed one cannot have a higher term, nor one after
+// it a lower term.
 bool HistoryGuard::Excludes(raft::EntryId entry, const raft::RawNode& node) {
   NoteCommit(node);
   if (entry.term == raft::Term{}) return false;
@@ -196,15 +197,24 @@ void HistoryGuard::Exchange(raft::MemberId peer, std::optional<raft::Message> ch
         if (response == nullptr || !FromProto(response->timeline_status(), other) ||
             !Compare(other) || !chunk)
           return;
-        const bool is_incomparable = AreIncomparable(deps_.timelines.timeline_status(), other);
-        deps_.loop_mailbox.Post([this, is_incomparable, chunk = *chunk](Replica& replica) {
+        const bool may_lose_writes = SnapshotMayLoseWrites(other);
+        deps_.loop_mailbox.Post([this, may_lose_writes, chunk = *chunk](Replica& replica) {
           // Entries that it has taken from this leader show that it has this history.
-          if (is_incomparable && chunk.term != followed_term_ &&
+          if (may_lose_writes && chunk.term != followed_term_ &&
               set_aside_through_ != replica.node().last_entry())
             return SetAside(chunk, replica.node());
           Accept(chunk);
         });
       });
+}
+
+bool HistoryGuard::SnapshotMayLoseWrites(const TimelineStatus& leader) const {
+  const TimelineStatus own = deps_.timelines.timeline_status();
+  // A member that was just restored or migrated has no epochs, but also no writes of its own. Its
+  // data is that of the backup, or of etcd's directory, and the snapshot replaces neither.
+  const bool is_mere_copy =
+      own.epochs.chain.empty() && (own.timeline.is_pending() || deps_.cluster.taking_over());
+  return !is_mere_copy && AreIncomparable(own, leader);
 }
 
 void HistoryGuard::Accept(const raft::Message& chunk) {
@@ -229,6 +239,7 @@ void HistoryGuard::SetAside(const raft::Message& chunk, const raft::RawNode& nod
                      path.status().ToString());
     }
     deps_.loop_mailbox.Post([this, chunk, last, is_done = path.ok()](Replica&) {
+      PINTLE_CHECK(next_set_aside_ == absl::InfiniteFuture(), "one copy is made at a time");
       next_set_aside_ = deps_.clock.Now() + kSetAsideInterval;
       if (!is_done) return;
       set_aside_through_ = last;
@@ -244,10 +255,6 @@ bool HistoryGuard::Compare(const TimelineStatus& other) {
     });
     return false;
   }
-  if (TimelineStatus own = deps_.timelines.timeline_status();
-      own.timeline.id == other.timeline.id && own.history.FillGaps(other.history))
-    deps_.loop_mailbox.Post(
-        [this, peer = other.history](Replica&) { log_.history.FillGaps(peer); });
   return true;
 }
 

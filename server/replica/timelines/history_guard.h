@@ -3,8 +3,9 @@
 //
 // A handshake compares histories, but they can also part while a connection lasts. So the guard
 // checks what a leader sends, and exchanges statuses with each peer once a second and before a
-// snapshot. It only drops messages; the TimelineKeeper decides which member stops. A member that is
-// too far behind for a comparison sets its data aside, and then takes a snapshot.
+// snapshot. It only drops messages; the TimelineKeeper decides which member stops. A member that
+// cannot be compared, because it is too far behind or has no epochs, sets its data aside before it
+// takes a snapshot.
 //
 // Thread: the main loop; exceptions are marked.
 #pragma once
@@ -67,6 +68,8 @@ class HistoryGuard {
   bool Contradicts(const raft::AppendEntries& append, const raft::RawNode& node);
   // `chunk`: of a snapshot; it is received again after the response.
   void Exchange(raft::MemberId peer, std::optional<raft::Message> chunk);
+  // Any thread. Nothing shows that the leader has all that this member has committed.
+  bool SnapshotMayLoseWrites(const TimelineStatus& leader) const;
   void Accept(const raft::Message& chunk);
   void SetAside(const raft::Message& chunk, const raft::RawNode& node);
 

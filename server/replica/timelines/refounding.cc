@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "server/replica/membership/member_ids.h"
+#include "server/replica/timelines/comparison.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -39,7 +40,9 @@ bool ListsShareDataDir(const TimelineStatus& a, const TimelineStatus& b) {
   });
 }
 
-// A member that has joined later may lack its cluster's token, so a shared ID overrules that.
+// A new --initial-cluster-token says that a new cluster is meant. But a member that has joined
+// later may merely lack its cluster's token. IDs are derived from the token, so two clusters that
+// share one have the same token, whatever their members say.
 bool HasNewToken(const TimelineStatus& side, const TimelineStatus& other) {
   const auto is_shared = [&](const Listed& each) { return ListedById(other, each.id) != nullptr; };
   if (side.cluster_id == other.cluster_id || std::ranges::any_of(side.listed, is_shared))
@@ -53,8 +56,30 @@ bool HasNewToken(const TimelineStatus& side, const TimelineStatus& other) {
          });
 }
 
-// `side` is a cluster of its founding's own timeline, and waits for a member that has run in
-// `other`.
+// kubeadm founds a cluster with one member, and adds the others. If that member loses its disk, it
+// founds the cluster again, and its list lacks the added members altogether. They know it with its
+// earlier data directory. Only a cluster of one stops for this: a larger one has been founded by
+// all of its initial members, which a leftover member must not undo.
+bool IsLoneFounderOfGrownCluster(const TimelineStatus& side, const TimelineStatus& other) {
+  return side.listed.size() == 1 && side.timeline.id == other.timeline.id &&
+         ListsOtherDataDir(other, side);
+}
+
+// `side` lists the other's member as never joined. That is also true of an initial member that is
+// about to join for the first time, so something must show that its data is of another founding.
+bool ComesFromOtherFounding(const TimelineStatus& other, const TimelineStatus& side) {
+  if (ListsOtherDataDir(other, side)) return true;
+  if (side.timeline.id == other.timeline.id && HaveForked(side, other)) return true;
+  // The earlier cluster has another ID, as after a migration, but had a member at this address.
+  const Listed self = OwnEntryOf(side);
+  if (side.cluster_id != other.cluster_id) return ListedInPlaceOf(other, self) != nullptr;
+  // The earlier cluster has removed this member's ID. So has its own cluster if this member is only
+  // outdated, but no quorum follows it then.
+  return side.in_step && !other.listed.empty() && ListedById(other, self.id) == nullptr;
+}
+
+// `side` has never been recovered or restored, and still waits for an initial member that has
+// already run in `other`.
 bool AwaitsMemberOf(const TimelineStatus& side, const TimelineStatus& other) {
   return side.timeline.kind == Timeline::Kind::kFirst &&
          std::ranges::any_of(side.listed, [&](const Listed& each) {
@@ -63,25 +88,35 @@ bool AwaitsMemberOf(const TimelineStatus& side, const TimelineStatus& other) {
          });
 }
 
-// The lists look the same if the older cluster's third member first started in the newer one.
+// Two members found a cluster, and lose their disks. The third starts for the first time, and
+// founds the cluster again with them. If an old disk then returns, its list lacks the third member,
+// just as a new cluster's would. Only the data's age shows that it came first, so older data never
+// stops.
 bool HasOlderData(const TimelineStatus& side, const TimelineStatus& other) {
   return other.data_age && side.data_age.value_or(side.age) > *other.data_age;
 }
 
-bool YieldsAsRefounded(const TimelineStatus& side, const TimelineStatus& other) {
-  if (!WasFoundedWithout(side, other) || HasOlderData(side, other) ||
-      side.RoundAgainst(other) > other.RoundAgainst(side))
-    return false;
-  if (!AwaitsMemberOf(other, side)) return true;
-  // Each was founded without a member of the other, so only their ages tell which data is older. A
-  // wrong one must not stop a member that is merely waiting for its peers.
+// Each side was founded without a member of the other, so the lists do not show which came first,
+// and the younger side stops. Data of unknown age counts as the older. Ages can be wrong, so they
+// never stop a member without a quorum, which may merely be waiting for its peers.
+bool IsYoungerOfTwoFoundings(const TimelineStatus& side, const TimelineStatus& other) {
   if (!side.in_step) return false;
   if (side.data_age || other.data_age) return side.data_age.has_value();
   return std::tie(side.age, side.member.id) < std::tie(other.age, other.member.id);
 }
 
+// Two of three members lose their disks, and found the cluster again with etcd's flags. Then the
+// third returns with the only copy of the data. The new cluster stops, although the third member
+// has no quorum, because each further write would be one more that only a backup keeps.
+bool YieldsAsRefounded(const TimelineStatus& side, const TimelineStatus& other) {
+  if (!WasFoundedWithout(side, other) || HasOlderData(side, other) || side.IsChosenOver(other))
+    return false;
+  return !AwaitsMemberOf(other, side) || IsYoungerOfTwoFoundings(side, other);
+}
+
+// The operator has run `pintle member resume` on the other side, and it has a quorum again.
 bool YieldsToChoice(const TimelineStatus& side, const TimelineStatus& other) {
-  return other.in_step && other.RoundAgainst(side) > side.RoundAgainst(other);
+  return other.in_step && other.IsChosenOver(side);
 }
 
 }  // namespace
@@ -107,34 +142,22 @@ bool ListsOtherDataDir(const TimelineStatus& side, const TimelineStatus& other) 
 }
 
 bool WasFoundedWithout(const TimelineStatus& side, const TimelineStatus& other) {
-  const Listed self = OwnEntryOf(side);
-  if (!side.is_complete || side.timeline.kind != Timeline::Kind::kFirst || !self.is_founder ||
-      !other.is_complete || ListsShareDataDir(side, other) || HasNewToken(side, other))
+  const bool is_initial_member = side.is_complete && side.timeline.kind == Timeline::Kind::kFirst &&
+                                 OwnEntryOf(side).is_founder;
+  // The IDs of data directories are random, so two lists that share one are of the same founding.
+  if (!is_initial_member || !other.is_complete || ListsShareDataDir(side, other) ||
+      HasNewToken(side, other))
     return false;
   const Listed* place = ListedInPlaceOf(side, OwnEntryOf(other));
-  if (place == nullptr) {
-    // The earlier cluster has grown from the same single member, as kubeadm's do. A larger cluster
-    // has been founded by all of its initial members, which no leftover member may stop.
-    return side.listed.size() == 1 && side.timeline.id == other.timeline.id &&
-           ListsOtherDataDir(other, side);
-  }
-  if (!HasNeverJoined(*place)) return false;
-  const bool has_same_id = side.cluster_id == other.cluster_id;
-  if (ListsOtherDataDir(other, side) ||
-      (side.timeline.id == other.timeline.id && HaveForked(side, other)))
-    return true;
-  const Listed* predecessor = ListedInPlaceOf(other, self);
-  if (!has_same_id) return predecessor != nullptr;
-  // The earlier cluster has removed this member's ID. So has its own cluster if this member is only
-  // outdated, but no quorum follows it then. Release 1.2.0 sends no list.
-  return side.in_step && !other.listed.empty() && ListedById(other, self.id) == nullptr;
+  if (place == nullptr) return IsLoneFounderOfGrownCluster(side, other);
+  return HasNeverJoined(*place) && ComesFromOtherFounding(other, side);
 }
 
 bool IsRefounding(const TimelineStatus& a, const TimelineStatus& b) {
   return WasFoundedWithout(a, b) || WasFoundedWithout(b, a);
 }
 
-ForkDecision JudgeRefounding(const TimelineStatus& own, const TimelineStatus& other) {
+ForkDecision DecideRefounding(const TimelineStatus& own, const TimelineStatus& other) {
   PINTLE_CHECK(IsRefounding(own, other), "other rules decide between these two");
   if (YieldsAsRefounded(own, other)) return ForkDecision::kOwnYields;
   if (YieldsAsRefounded(other, own) || YieldsToChoice(other, own))

@@ -1,16 +1,12 @@
-// TimelineKeeper: begins a restored cluster's timeline, and keeps this member apart from other
-// timelines and histories. When it meets one, it records the outcome, and stops the member if it
-// has to yield.
+// TimelineKeeper: keeps this member apart from other timelines and histories. It describes the
+// member to its peers, applies the rules of fork_rules.h to what they say, records the outcome, and
+// stops the member if it has to yield. It also begins a restored cluster's timeline.
 //
-// Threads: any. A fork writes one small file, on the transport's thread.
+// Threads: any. Recording a fork writes one small file, on the transport's thread.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
-#include <set>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "base/mutex.h"
@@ -20,6 +16,8 @@
 #include "server/replica/core/proposer.h"
 #include "server/replica/peers/peer_transport.h"
 #include "server/replica/timelines/fork.h"
+#include "server/replica/timelines/fork_rules.h"
+#include "server/replica/timelines/timeline_state.h"
 #include "server/replica/timelines/timeline_status_file.h"
 
 namespace pintle::server::replica {
@@ -47,10 +45,6 @@ class TimelineKeeper {
   void ProposeStart();
 
   TimelineStatus timeline_status() const;
-  // Of what the store holds now.
-  std::vector<Timeline::Ancestor> stored_lineage() const {
-    return deps_.cluster.timeline()->LineageAt(deps_.store.view()->revision());
-  }
   // With the timeline status of a member that connects. nullopt: the timelines are no reason to
   // refuse it.
   std::optional<HelloRefused> Review(const TimelineStatus& other);
@@ -60,15 +54,15 @@ class TimelineKeeper {
   // For the HistoryGuard.
   struct LogSummary {
     LogEpochs epochs{};
-    previous_release::History history{};
     raft::Term last_term{};
     raft::Term refuted_term{};
     bool has_unsaved_commits = false;  // for longer than a tick
   };
   void SetLog(const LogSummary& log);
-  // This member's history ends before the oldest part that the peer remembers.
+  // This member's epochs end before the oldest that the peer remembers.
   bool IsFarBehind(raft::MemberId peer) const;
-  // With the timeline status of a connected peer.
+  // With the status of a connected peer. False: the two have forked, and the keeper has acted on
+  // it.
   bool SharesHistory(const TimelineStatus& peer);
   // That leader keeps a quorum, although its log conflicts with this member's history.
   void YieldToLeader(raft::MemberId leader);
@@ -81,21 +75,19 @@ class TimelineKeeper {
   raft::Term TermAboveRival(raft::Term own) const;
 
  private:
-  uint64_t Id() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: not known yet
-  TimelineStatus TimelineStatusLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // 0: not known yet.
+  uint64_t TimelineId() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  TimelineStatus OwnStatus() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  LogEpochs CurrentEpochs(const TimelineStatus& own) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void LearnFromPeer(const TimelineStatus& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  std::optional<HelloRefused> ReviewWithoutTimeline(const TimelineStatus& other) const;
   bool IsCopy(const TimelineStatus& other) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  ForkDecision DecisionOn(const TimelineStatus& own, const TimelineStatus& other,
-                          bool has_dialed) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Follow(ForkDecision decision, const TimelineStatus& own, const TimelineStatus& other)
+  ForkDecision Decide(const TimelineStatus& own, const TimelineStatus& other,
+                      bool other_has_dialed) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ActOn(ForkDecision decision, const TimelineStatus& own, const TimelineStatus& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteOldest(const TimelineStatus& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void RecordFork(Fork::Outcome outcome, const TimelineStatus& own, const TimelineStatus& other)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayStop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteApart(uint64_t timeline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Conclude(Fork::Outcome outcome, const TimelineStatus& own, const TimelineStatus& other)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool HasYielded() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Time Now() const { return deps_.environment.clock.Now(); }
 
   const Dependencies deps_;
@@ -103,29 +95,13 @@ class TimelineKeeper {
   absl::Time next_proposal_ = absl::InfinitePast();
 
   mutable base::Mutex mutex_;
-  // The store goes back to earlier timelines while it is rebuilt from the log, but the member does
-  // not.
-  mutable uint64_t id_ ABSL_GUARDED_BY(mutex_);
-  mutable absl::Time id_known_at_ ABSL_GUARDED_BY(mutex_);
-  // The next two are about this timeline, which is the file's until `id_` is known.
-  mutable uint64_t noted_id_ ABSL_GUARDED_BY(mutex_) = 0;
-  mutable absl::Time began_by_ ABSL_GUARDED_BY(mutex_);
-  mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
-  std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for TimelineStatus::data_age
+  mutable OwnTimeline timeline_ ABSL_GUARDED_BY(mutex_);  // TimelineId() identifies it on first use
+  QuorumRecord quorum_ ABSL_GUARDED_BY(mutex_);
+  KnownPeers peers_ ABSL_GUARDED_BY(mutex_);
+  KnownForks forks_ ABSL_GUARDED_BY(mutex_);
   LogSummary log_ ABSL_GUARDED_BY(mutex_);
-  // By peer: the number of its oldest epoch, and its oldest term.
-  std::map<uint64_t, std::pair<uint64_t, raft::Term>> oldest_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for TimelineStatus::data_age
   bool has_put_off_stop_ ABSL_GUARDED_BY(mutex_) = false;
-  std::map<uint64_t, absl::Time> heard_ ABSL_GUARDED_BY(mutex_);  // listed peers of this history
-  // When it was last in step, or started with data.
-  absl::Time was_member_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
-  absl::Time run_began_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
-  absl::Time last_served_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
-  uint64_t rival_ ABSL_GUARDED_BY(mutex_) = 0;
-  uint64_t round_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::set<uint64_t> stopped_ ABSL_GUARDED_BY(mutex_);  // members that were told to yield
-  std::optional<Fork> fork_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, absl::Time> met_apart_ ABSL_GUARDED_BY(mutex_);  // lately, by timeline
 };
 
 }  // namespace pintle::server::replica

@@ -9,7 +9,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/log.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 
@@ -35,54 +37,52 @@ TimelineStatusFile::TimelineStatusFile(storage::FileSystem& files, const std::st
 TimelineStatus TimelineStatusFile::Load() {
   const std::string text = files_.Exists(path_) ? files_.ReadWhole(path_).value_or("") : "";
   const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  TimelineStatus timeline_status;
+  TimelineStatus status;
   int64_t written_ms = 0;
-  if (!storage::IsIntact(text) || lines.size() < 3 ||
-      !ParseTimelineStatusLine(lines[0], timeline_status) ||
+  if (!storage::IsIntact(text) || lines.size() < 3 || !ParseTimelineStatusLine(lines[0], status) ||
       !absl::SimpleAtoi(lines[2], &written_ms))
     return {};
   absl::Duration since = -absl::InfiniteDuration();
   if (!lines[1].empty() && lines[1] == clock_.BootId()) {
     since = clock_.Now() - absl::FromUnixMillis(written_ms);
-    timeline_status.age += std::max(since, absl::ZeroDuration());
+    status.age += std::max(since, absl::ZeroDuration());
   } else if (lines.size() > 3 && absl::SimpleAtoi(lines[3], &written_ms)) {
     since = clock_.WallTime() - absl::FromUnixMillis(written_ms);
   }
-  if (since < absl::ZeroDuration()) timeline_status.data_age.reset();
-  if (timeline_status.data_age) *timeline_status.data_age += since;
-  first_token_ = timeline_status.token;
-  return saved_ = timeline_status;
+  if (since < absl::ZeroDuration()) status.data_age.reset();
+  if (status.data_age) *status.data_age += since;
+  first_token_ = status.token;
+  return saved_ = status;
 }
 
-void TimelineStatusFile::AddBeginning(uint64_t token, TimelineStatus& timeline_status) const {
-  timeline_status.token = first_token_ != 0 ? first_token_ : token;
-  timeline_status.restored_latest =
-      restored_latest_ && timeline_status.timeline.kind == Timeline::Kind::kRestored;
+void TimelineStatusFile::AddBeginning(uint64_t token, TimelineStatus& status) const {
+  status.token = first_token_ != 0 ? first_token_ : token;
+  status.restored_latest = restored_latest_ && status.timeline.kind == Timeline::Kind::kRestored;
 }
 
-bool TimelineStatusFile::IsDue(const TimelineStatus& timeline_status) const {
+bool TimelineStatusFile::IsDue(const TimelineStatus& status) const {
   const absl::Time now = clock_.Now();
   if (has_failed_) return now - saved_at_ >= kBusySaveInterval;
-  if (timeline_status.token != saved_.token || timeline_status.timeline.id != saved_.timeline.id ||
-      timeline_status.apart != saved_.apart || committed_.term != saved_.committed().term ||
-      timeline_status.history.marks != saved_.history.marks)
+  if (status.token != saved_.token || status.timeline.id != saved_.timeline.id ||
+      status.apart != saved_.apart || committed_.term != saved_.epochs.last().term)
     return true;
-  // The WAL records a commit only with the next entry, and so never the last one.
-  return committed_ != saved_.committed() &&
+  // The WAL records a commit only with the next entry, and so never the last one. Without this
+  // file, a member that restarts would let a rolled-back majority replace that entry.
+  return committed_ != saved_.epochs.last() &&
          saved_at_ + kBusySaveInterval <= now + kMaxSavesAhead &&
          (now - committed_at_ >= kQuietAfter || now - saved_at_ >= kBusySaveInterval);
 }
 
-void TimelineStatusFile::Update(const TimelineStatus& timeline_status) {
+void TimelineStatusFile::Update(const TimelineStatus& status) {
   const absl::Time now = clock_.Now();
-  const raft::EntryId committed = timeline_status.committed();
+  const raft::EntryId committed = status.epochs.last();
   if (std::exchange(committed_, committed) != committed) committed_at_ = now;
-  if (is_writing_ || !IsDue(timeline_status)) return;
+  if (is_writing_ || !IsDue(status)) return;
   is_writing_ = true;
-  saved_ = timeline_status;
+  saved_ = status;
   saved_at_ = std::clamp(saved_at_ + kBusySaveInterval, now, now + kMaxSavesAhead);
-  mailbox_.Post([this, line = TimelineStatusLine(timeline_status), now,
-                 wall_time = clock_.WallTime()] {
+  mailbox_.Post([this, line = TimelineStatusLine(status), now, wall_time = clock_.WallTime()] {
+    PINTLE_CHECK(is_writing_, "one write is under way at a time");
     const std::string text =
         absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n",
                      absl::ToUnixMillis(wall_time), "\n");

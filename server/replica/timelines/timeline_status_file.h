@@ -26,12 +26,12 @@ class TimelineStatusFile {
   TimelineStatus Load();
   // After Load, and from any thread: adds what is known about the data's beginning. `token` is that
   // of the settings, which counts only if the file has none.
-  void AddBeginning(uint64_t token, TimelineStatus& timeline_status) const;
+  void AddBeginning(uint64_t token, TimelineStatus& status) const;
   // Every tick. Writes in the background if something has changed, and so never when idle.
-  void Update(const TimelineStatus& timeline_status);
+  void Update(const TimelineStatus& status);
 
  private:
-  bool IsDue(const TimelineStatus& timeline_status) const;
+  bool IsDue(const TimelineStatus& status) const;
 
   storage::FileSystem& files_;
   const std::string path_;

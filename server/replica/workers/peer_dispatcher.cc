@@ -4,6 +4,7 @@
 
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/membership/member_codec.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 
 namespace pintle::server::replica {
 

@@ -260,9 +260,9 @@ TEST(Findings, ShowBackupsAndContentChecksThatHaveStopped) {
 
 TEST(Findings, ShowADayWithoutBackupOrArchive) {
   Survey survey = HealthyCluster(2);
-  DetailsOf(survey, 0) = {.data_age = absl::Hours(23), .backup_max_age = absl::Hours(48)};
+  DetailsOf(survey, 0) = {.data_dir_age = absl::Hours(23), .backup_max_age = absl::Hours(48)};
   EXPECT_EQ(FindingsText(survey), "");
-  DetailsOf(survey, 1).data_age = absl::Hours(25);
+  DetailsOf(survey, 1).data_dir_age = absl::Hours(25);
   EXPECT_THAT(FindingsText(survey), HasSubstr("neither a backup nor an archive for 25 hours"));
   for (const absl::Duration chosen : {absl::ZeroDuration(), absl::Hours(168)}) {
     Survey relaxed = survey;
@@ -363,13 +363,6 @@ TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   EXPECT_EQ(FactsJson(health::ParseFacts(json).value_or(health::MemberFacts())), json);
   for (const char* text : {"[]", R"({"applied": "x"})", R"({"details": {"meeting": 1}})"})
     EXPECT_FALSE(health::ParseFacts(text)) << text;
-
-  // Release 1.2.0 reports a hanging archive only by its error.
-  DetailsOf(survey, 0).archive = archive::Report{.error = "still waiting for the location"};
-  const auto parsed =
-      health::ParseFacts(FactsJson(FactsOf(survey, 0))).value_or(health::MemberFacts());
-  EXPECT_TRUE(
-      parsed.details.value_or(health::Details()).archive.value_or(archive::Report()).is_stuck);
 }
 
 TEST(ParseUnitLaunch, ReadsWhatSystemdShows) {
@@ -444,6 +437,18 @@ TEST(ParseMembers, RejectsWhatOnlyLooksLikeAnAddress) {
                            "m=https://a", "=a", "m"})
     EXPECT_FALSE(keyring::ParseMembers({text}).ok()) << text;
   EXPECT_TRUE(keyring::ParseMembers({"m=10.0.0.1,fd00::1,fe80::1%eth0,1.example.com"}).ok());
+}
+
+TEST(MayLackWrites, UnlessEpochsShowOtherwiseOrNoClientHasWritten) {
+  replica::EpochChain chain;
+  chain.Begin({.id = 1, .term = 1, .start = {1, 1}});
+  chain.end = {9, 5};
+  const health::Successor cluster{.name = "the cluster", .epochs = chain, .is_running = true};
+  const health::OwnHistory own{.revision = 5, .epochs = chain, .is_final = true};
+  EXPECT_FALSE(MayLackWrites(cluster, own));
+  EXPECT_TRUE(MayLackWrites({.name = "the cluster", .is_running = true}, own));
+  EXPECT_TRUE(MayLackWrites(cluster, {.revision = 5, .is_final = true}));
+  EXPECT_FALSE(MayLackWrites(cluster, {.revision = 5, .is_final = true, .is_unused = true}));
 }
 
 }  // namespace

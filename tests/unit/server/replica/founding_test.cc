@@ -10,8 +10,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/replica/membership/member_ids.h"
+#include "server/replica/timelines/comparison.h"
 #include "server/replica/timelines/fork.h"
 #include "server/replica/timelines/refounding.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -96,17 +98,17 @@ TEST(DecideFounding, TakesAClusterOfAnEarlierTokenForNoData) {
 
 TimelineStatus TimelineStatusIn(const MemberList& list, uint64_t id, bool in_step,
                                 uint64_t cluster_id = kFoundedCluster) {
-  TimelineStatus timeline_status{.cluster_id = cluster_id,
-                                 .member = *list.Find(id),
-                                 .timeline = FirstTimeline(cluster_id),
-                                 .is_complete = true,
-                                 .in_step = in_step,
-                                 .is_settled = true,
-                                 .listed = SummaryOf(list, {1, 2, 3})};
-  timeline_status.member.name = absl::StrCat("m", id % 10);
-  for (const ClusterMember& member : list.members) timeline_status.voters.push_back(member.id);
+  TimelineStatus status{.cluster_id = cluster_id,
+                        .member = *list.Find(id),
+                        .timeline = FirstTimeline(cluster_id),
+                        .is_complete = true,
+                        .in_step = in_step,
+                        .is_settled = true,
+                        .listed = SummaryOf(list, {1, 2, 3})};
+  status.member.name = absl::StrCat("m", id % 10);
+  for (const ClusterMember& member : list.members) status.voters.push_back(member.id);
   TimelineStatus decoded;
-  EXPECT_TRUE(DecodeTimelineStatus(EncodeTimelineStatus(timeline_status), decoded));
+  EXPECT_TRUE(DecodeTimelineStatus(EncodeTimelineStatus(status), decoded));
   return decoded;
 }
 
@@ -119,18 +121,18 @@ TEST(Refounding, StopsTheNewClusterWhateverTheOlderOneHasBeenThrough) {
   const MemberList original = ListWith({{1, 11}, {2, 12}, {3, 13}});
   TimelineStatus restored = TimelineStatusIn(original, 3, false);
   restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
-  TimelineStatus previous_release = TimelineStatusIn(original, 3, false);
-  previous_release.listed.clear();
-  previous_release.history.marks[raft::Term(1)] = 1;
+  TimelineStatus without_list = TimelineStatusIn(original, 3, false);
+  without_list.listed.clear();
+  without_list.epochs.chain.Begin({.id = 1, .term = 1, .start = {1, 1}});
   TimelineStatus fresh = Refounded();
-  fresh.history.marks[raft::Term(1)] = 2;
+  fresh.epochs.chain.Begin({.id = 2, .term = 1, .start = {1, 1}});
   for (const TimelineStatus& older :
-       {TimelineStatusIn(original, 3, false), restored, previous_release,
+       {TimelineStatusIn(original, 3, false), restored, without_list,
         TimelineStatusIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false),  // all were replaced
         TimelineStatusIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8)}) {
     ASSERT_TRUE(AreRelated(fresh, older));
-    EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
-    EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kOtherYields);
+    EXPECT_EQ(DecideFork(fresh, older, {}), ForkDecision::kOwnYields);
+    EXPECT_EQ(DecideFork(older, fresh, {}), ForkDecision::kOtherYields);
   }
 }
 
@@ -170,11 +172,12 @@ TEST(RestoredMember, TakesThePlaceOfTheMemberAtItsAddress) {
   ASSERT_TRUE(AreRelated(old, restored) && AreRelated(restored, old));
 
   old.run = ServingRun{.length = absl::Seconds(1)};
-  EXPECT_EQ(Judge(old, restored, {}), ForkDecision::kOwnYields);
+  EXPECT_EQ(DecideFork(old, restored, {}), ForkDecision::kOwnYields);
   old.run->length = absl::Hours(1);
-  EXPECT_EQ(Judge(restored, old, {}), ForkDecision::kOwnYields);
+  EXPECT_EQ(DecideFork(restored, old, {}), ForkDecision::kOwnYields);
   old.voters = {1, 13};
-  EXPECT_EQ(Judge(restored, old, {}), ForkDecision::kApart) << "the old side has no majority left";
+  EXPECT_EQ(DecideFork(restored, old, {}), ForkDecision::kApart)
+      << "the old side has no majority left";
 
   restored.token = 100;
   EXPECT_FALSE(AreRelated(old, restored));
@@ -182,7 +185,7 @@ TEST(RestoredMember, TakesThePlaceOfTheMemberAtItsAddress) {
 
 TEST(Refounding, StopsALoneFounderWhoseEarlierClusterHasGrown) {
   const TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {14, 14}}), 14, false);
-  EXPECT_EQ(Judge(TimelineStatusIn(ListWith({{1, 21}}), 1, true), older, {}),
+  EXPECT_EQ(DecideFork(TimelineStatusIn(ListWith({{1, 21}}), 1, true), older, {}),
             ForkDecision::kOwnYields);
 }
 
@@ -194,8 +197,8 @@ TEST(Refounding, NeverStopsTheOlderData) {
   for (auto [older, newer] : {std::pair(lone, grown), std::pair(pair, complete)}) {
     older.data_age = absl::Hours(1);
     newer.data_age = absl::Minutes(1);
-    EXPECT_EQ(Judge(older, newer, {}), ForkDecision::kUndecided);
-    EXPECT_EQ(Judge(newer, older, {}), ForkDecision::kUndecided);
+    EXPECT_EQ(DecideFork(older, newer, {}), ForkDecision::kUndecided);
+    EXPECT_EQ(DecideFork(newer, older, {}), ForkDecision::kUndecided);
   }
 }
 
@@ -230,18 +233,18 @@ TEST(Refounding, NeverStopsAMemberWithoutAQuorumIfEachSideLacksAMember) {
   TimelineStatus older = TimelineStatusIn(ListWith({{1, 11}, {2, 0}, {3, 13}}), 3, false);
   TimelineStatus fresh = TimelineStatusIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true);
   older.age = absl::Hours(1);
-  EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
+  EXPECT_EQ(DecideFork(fresh, older, {}), ForkDecision::kOwnYields);
   fresh.age = absl::Hours(2);
-  EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kUndecided);
-  EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kUndecided);
+  EXPECT_EQ(DecideFork(fresh, older, {}), ForkDecision::kUndecided);
+  EXPECT_EQ(DecideFork(older, fresh, {}), ForkDecision::kUndecided);
 
   // The timeline's age lacks the time during which the older member was down.
   fresh.data_age = absl::Hours(2);
   older.in_step = true;
   for (const auto data_age : {std::optional(absl::Hours(3)), std::optional<absl::Duration>()}) {
     older.data_age = data_age;
-    EXPECT_EQ(Judge(fresh, older, {}), ForkDecision::kOwnYields);
-    EXPECT_EQ(Judge(older, fresh, {}), ForkDecision::kOtherYields);
+    EXPECT_EQ(DecideFork(fresh, older, {}), ForkDecision::kOwnYields);
+    EXPECT_EQ(DecideFork(older, fresh, {}), ForkDecision::kOtherYields);
   }
 }
 
@@ -251,12 +254,12 @@ TEST(Refounding, FollowsTheOperatorsLatestChoice) {
   EXPECT_THAT(stopped.Text(), testing::HasSubstr("but m3 has older data"));
   ASSERT_TRUE(stopped.CanResume());
   const TimelineStatus chosen = Resumed(stopped).own;
-  EXPECT_EQ(Judge(chosen, older, {}), ForkDecision::kOtherYields);
-  EXPECT_EQ(Judge(older, chosen, {}), ForkDecision::kOwnYields);
+  EXPECT_EQ(DecideFork(chosen, older, {}), ForkDecision::kOtherYields);
+  EXPECT_EQ(DecideFork(older, chosen, {}), ForkDecision::kOwnYields);
 
   const Fork overruled{Fork::Outcome::kYielded, absl::UnixEpoch(), older, chosen};
   EXPECT_THAT(overruled.Text(), testing::HasSubstr("has chosen that of m1"));
-  EXPECT_EQ(Judge(chosen, Resumed(overruled).own, {}), ForkDecision::kOwnYields);
+  EXPECT_EQ(DecideFork(chosen, Resumed(overruled).own, {}), ForkDecision::kOwnYields);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/integrity/checkpoint.h"
+#include "server/replica/timelines/comparison.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {

@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/timelines/timeline_status.h"
+#include "server/replica/timelines/timeline_status_codec.h"
 
 namespace pintle::server::replica {
 namespace {
