@@ -18,6 +18,10 @@ namespace pintle::inline object {
 inline constexpr std::string_view kDefaultKeyRoot = "/registry/";
 // Every API server that compacts writes this key once per interval. It is outside of the root.
 inline constexpr char kCompactRevKey[] = "compact_rev_key";
+// Pintle's API marks a transaction that writes only the objects which every cluster has: its last
+// compare names this key, which is never written. A member needs those objects to be ready, so a
+// full store blocks no such transaction of the member itself (docs/decisions/0045-full-store.md).
+inline constexpr char kDefaultObjectsKey[] = "/registry/pintle/default-objects";
 
 // Views of one key, or of a prefix of keys.
 struct StorageKey {

@@ -13,6 +13,8 @@ add_subdirectory(activity)
 add_subdirectory(convert)
 add_subdirectory(etcd)
 add_subdirectory(metrics)
+# It is apart, so that the tests of a full store need only a member beside it.
+pintle_library(pintle_kind_filter DEPS pintle_member)
 pintle_library(pintle_etcd
   DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json absl::btree absl::node_hash_map
   PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER
@@ -42,7 +44,7 @@ add_subdirectory(cli)
 # the controllers, which the link of tests/e2e/store_only.cc proves.
 pintle_library(pintle_process
   COLD server.cc
-  DEPS pintle_health pintle_object spdlog::spdlog
+  DEPS pintle_health pintle_kind_filter pintle_object spdlog::spdlog
   PRIVATE_DEPS pintle_asio)
 # The rest of `pintle`: the Kubernetes API's place in the process, and the commands.
 pintle_library(pintle_server

@@ -20,6 +20,7 @@
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/http_access.h"
+#include "server/etcd/kubernetes/kind_filter.h"
 #include "server/etcd/version.h"
 #include "server/metrics/archive_metrics.h"
 #include "server/metrics/metrics.h"
@@ -150,6 +151,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   member.max_request_bytes = static_cast<size_t>(config.max_request_bytes);
   member.quota_bytes = QuotaOf(config);
   member.prefix_budgets = config.prefix_budgets;
+  etcd::ApplyKubernetesSpacePolicy(member);
   if (config.auth_token_ttl_seconds > 0) {
     member.auth_token_ttl = absl::Seconds(config.auth_token_ttl_seconds);
   }

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/storage_key.h"
 #include "server/activity/printable.h"
 
 namespace pintle::server::activity {
 namespace {
-
-constexpr std::string_view kRegistryFolder = "/registry/";
 
 // "/shop/" of "/shop/carts/"; empty: there is none above it.
 std::string_view FolderOf(std::string_view beginning) {
@@ -39,22 +38,6 @@ std::string_view SharedBeginning(std::string_view key) {
   if (!key.starts_with('/')) return key.substr(0, first + 1);
   const size_t second = key.find('/', first + 1);
   return key.substr(0, second == std::string_view::npos ? first + 1 : second + 1);
-}
-
-std::string_view NamespaceOfKey(std::string_view key) {
-  // Pintle's own records, such as the web UI's sessions, belong to no namespace.
-  if (!key.starts_with(kRegistryFolder) || key.starts_with("/registry/pintle/")) return {};
-  key.remove_prefix(kRegistryFolder.size());
-  const auto take = [&key] {
-    const size_t slash = key.find('/');
-    const std::string_view part = key.substr(0, slash == key.npos ? 0 : slash);
-    key.remove_prefix(slash == key.npos ? key.size() : slash + 1);
-    return part;
-  };
-  // Custom resources lie under their group; Services and Endpoints under "services".
-  if (const std::string_view first = take(); first == "services" || first.find('.') != first.npos)
-    take();
-  return take();
 }
 
 void Tally::Add(const Tally& more) {
@@ -114,9 +97,14 @@ std::vector<Tally> KeyTally::Groups::Largest(bool with_dropped) && {
   return rows;
 }
 
+KeyTally::KeyTally(std::vector<std::string> roots) : roots_(std::move(roots)) {
+  roots_.emplace_back(kDefaultKeyRoot);
+  std::ranges::sort(roots_);
+}
+
 std::string_view KeyTally::PrefixFor(std::string_view key) {
   const std::string_view beginning = SharedBeginning(key), folder = FolderOf(beginning);
-  if (folder.empty() || folder == kRegistryFolder) return beginning;
+  if (folder.empty() || folder == kDefaultKeyRoot) return beginning;
   if (folder != folder_) {
     folder_ = folder;
     in_folder_ = 0;
@@ -135,9 +123,14 @@ void KeyTally::Add(const kv::KeySize& size) {
                   .writes = size.writes,
                   .written_bytes = size.written_bytes};
   result_.total.Add(key);
-  prefixes_.Add(PrefixFor(name), key);
-  if (const std::string_view name_space = NamespaceOfKey(name); !name_space.empty())
-    namespaces_.Add(name_space, key);
+  if (const std::optional<StorageKey> object = ParseStorageKeyAmong(roots_, name)) {
+    // The custom resources of a group share one row.
+    prefixes_.Add(name.substr(0, name.find('/', object->root.size()) + 1), key);
+    if (!object->name_space.empty() && !IsServerRecordPath(object->resource))
+      namespaces_.Add(object->name_space, key);
+  } else {
+    prefixes_.Add(PrefixFor(name), key);
+  }
   KeepIfGreat(result_.keys, name, key, &Tally::bytes);
   KeepIfGreat(result_.written_keys, name, key, &Tally::writes);
 }

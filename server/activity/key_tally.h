@@ -19,8 +19,6 @@ namespace pintle::server::activity {
 
 // "/registry/pods/" of "/registry/pods/default/web", "jobs/" of "jobs/7", "bench" of "bench0001".
 std::string_view SharedBeginning(std::string_view key);
-// Empty: it is no namespaced object of Kubernetes.
-std::string_view NamespaceOfKey(std::string_view key);
 
 struct Tally {
   void Add(const Tally& more);
@@ -44,6 +42,9 @@ class KeyTally {
     std::vector<Tally> prefixes{};  // one without a name has those that were dropped
     std::vector<Tally> namespaces{}, keys{}, written_keys{};
   };
+
+  // `roots`: those of Kubernetes clusters, besides the default one (object/storage_key.h).
+  explicit KeyTally(std::vector<std::string> roots = {});
 
   void Add(const kv::KeySize& size);
   Result Finish() &&;
@@ -73,6 +74,7 @@ class KeyTally {
 
   std::string_view PrefixFor(std::string_view key);
 
+  std::vector<std::string> roots_;  // sorted
   Result result_;
   Groups prefixes_, namespaces_;
   std::string folder_;  // of the last prefix

@@ -1,3 +1,4 @@
+add_subdirectory(kubernetes)
 pintle_sources(pintle_etcd
   SOURCES
     auth/auth_caller.cc

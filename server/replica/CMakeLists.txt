@@ -78,13 +78,10 @@ pintle_sources(pintle_member
     space/disk_space.cc
     space/early_compactor.cc
     space/frozen_readers.cc
-    space/growth_monitor.cc
-    space/kubernetes_keys.cc
     space/peer_space.cc
     space/prefix_budgets.cc
     space/quota.cc
     space/room_watch.cc
-    space/shrink_monitor.cc
     space/space_control.cc
     space/space_record.cc
     space/space_sharing.cc

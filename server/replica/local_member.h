@@ -148,7 +148,7 @@ class LocalMember {
   virtual void ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                           ProposeDone done) = 0;
   // A transaction of the Kubernetes API whose values do not show whether it belongs to the deletion
-  // of an object (space/space_sharing.h).
+  // of an object (space/write_filter.h).
   virtual void ProposeEncrypted(std::string_view txn, bool /*is_terminating*/, ProposeDone done) {
     Propose(RequestKind::kTxn, txn, std::move(done));
   }

@@ -1,5 +1,5 @@
 // SpaceReport: what fills the store, for `pintle status` and the metrics. Its text is safe to
-// print.
+// print, except for key_roots.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,10 @@ constexpr int64_t PercentOf(int64_t bytes, int percent) {
 }
 
 struct SpaceReport {
-  std::string fastest_growing{};       // a Kubernetes kind; empty below kNameGrowthPercent
-  std::vector<std::string> blocked{};  // the kinds that may not grow
+  // The write filter names these groups of keys (space/write_filter.h).
+  std::string fastest_growing{};         // empty below kNameGrowthPercent
+  std::vector<std::string> blocked{};    // those that may not grow
+  std::vector<std::string> key_roots{};  // the prefixes below which it knows groups; sorted
   std::map<std::string, std::pair<int64_t, int64_t>> budgets{};  // by prefix: used, and the limit
 };
 

@@ -9,7 +9,7 @@ pintle_library(pintle_sim_cluster
     timeline_simulation.cc watchers.cc
   COLD advised_operator.cc archive_change_checks.cc archive_checks.cc archive_simulation.cc
     archive_time_checks.cc archiving_clusters.cc commands.cc diagnosis_simulation.cc founding_simulation.cc site.cc
-  DEPS pintle_sim_disk pintle_history pintle_health pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
+  DEPS pintle_sim_disk pintle_history pintle_health pintle_kind_filter pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
 
 pintle_program(pintle-sim
   COLD main.cc fault_kinds.cc

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "server/convert/backup/etcd_export.h"
 #include "server/convert/backup/restore.h"
+#include "server/etcd/kubernetes/kind_filter.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/timelines/fork_file.h"
 #include "server/storage/log/checked_text.h"
@@ -116,6 +117,7 @@ SimMember::~SimMember() {
 
 MemberOptions SimMember::Options() {
   MemberOptions options;
+  server::etcd::ApplyKubernetesSpacePolicy(options);
   options.cluster_id = 1;
   options.member_id = id_.value();
   for (size_t i = 0; i < settings_.members && !start_.joins; ++i) {

@@ -1,10 +1,11 @@
-#include "server/replica/space/growth_monitor.h"
+#include "server/etcd/kubernetes/growth_monitor.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/log.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::etcd {
 namespace {
 
 // Growth counts half once the store has reached a new high by this share of the quota. It also
@@ -24,7 +25,8 @@ constexpr absl::Duration kPausePerProbe = absl::Milliseconds(20);
 
 }  // namespace
 
-const SpaceRecord::State::Block* FindBlock(const SpaceRecord::State& state, const KindKey& key) {
+const replica::SpaceRecord::State::Block* FindBlock(const replica::SpaceRecord::State& state,
+                                                    const KindKey& key) {
   for (const auto& block : state.blocks()) {
     if (block.prefix() == key.kind || block.prefix() == key.name_space) return &block;
   }
@@ -42,11 +44,16 @@ void GrowthMonitor::AddCandidate(std::string_view root, int64_t bytes, Candidate
   if (candidate->second <= 0 || candidates.size() > kMaxRootCandidates) candidates.erase(candidate);
 }
 
-void GrowthMonitor::Restart(const kv::ReadView& view, Candidates candidates) {
+void GrowthMonitor::Loading(const kv::KeySize& size) {
+  if (const std::string_view root = RootOfDefaultNamespace(size.key); !root.empty())
+    AddCandidate(root, size.live_bytes + size.history_bytes, loading_);
+}
+
+void GrowthMonitor::Loaded(const kv::ReadView& view) {
   {
     const base::MutexLock lock(mutex_);
     is_tracking_ = false;
-    candidates_ = std::move(candidates);
+    candidates_ = std::exchange(loading_, {});
   }
   FindRoots(view);
 }
@@ -91,7 +98,7 @@ int GrowthMonitor::FindRoots(const kv::ReadView& view) {
 
 void GrowthMonitor::AgeIfDue(absl::Time now) {
   const int64_t used = store_.size_bytes();
-  if (now < next_aging_ || used >= PercentOf(quota_, kBlockGrowthPercent)) return;
+  if (now < next_aging_ || used >= replica::PercentOf(quota_, replica::kBlockGrowthPercent)) return;
   next_aging_ = now + kAgingInterval;
   const base::MutexLock lock(mutex_);
   Age(used);
@@ -105,8 +112,9 @@ void GrowthMonitor::Age(int64_t used) {
 
 void GrowthMonitor::Review() {
   // The record comes first, or a block could be judged by the size from before it.
-  const std::shared_ptr<const SpaceRecord::State> now = record_.Get();
-  const int64_t used = store_.size_bytes(), tracked_from = PercentOf(quota_, kTrackGrowthPercent);
+  const std::shared_ptr<const replica::SpaceRecord::State> now = record_.Get();
+  const int64_t used = store_.size_bytes(),
+                tracked_from = replica::PercentOf(quota_, replica::kTrackGrowthPercent);
   const bool tracks = has_roots() && used >= tracked_from;
   next_review_bytes_ = tracks ? used + quota_ / kNoiseShare : tracked_from;
   {
@@ -118,18 +126,19 @@ void GrowthMonitor::Review() {
     if (now != followed_) FollowBlocks(now);
   }
   if (!tracks && now->blocks().empty()) return;
-  const bool has_space = !tracks || used < PercentOf(quota_, kNearlyFullPercent);
-  record_.Update([&](SpaceRecord::State& state) {
+  const bool has_space = !tracks || used < replica::PercentOf(quota_, replica::kNearlyFullPercent);
+  record_.Update([&](replica::SpaceRecord::State& state) {
     // The growth has to follow each change of the blocks before it can justify another.
     if (record_.Get() != now || EndBlocks(used, has_space, state)) return;
-    if (tracks && used >= PercentOf(quota_, kBlockGrowthPercent)) AddBlock(used, state);
+    if (tracks && used >= replica::PercentOf(quota_, replica::kBlockGrowthPercent))
+      AddBlock(used, state);
   });
 }
 
 // A kind is judged by what it adds after the newest block, and after the end of its own.
-void GrowthMonitor::FollowBlocks(const std::shared_ptr<const SpaceRecord::State>& state) {
-  const std::shared_ptr<const SpaceRecord::State> before = std::exchange(followed_, state);
-  const auto newest = [](const SpaceRecord::State& each) {
+void GrowthMonitor::FollowBlocks(const std::shared_ptr<const replica::SpaceRecord::State>& state) {
+  const std::shared_ptr<const replica::SpaceRecord::State> before = std::exchange(followed_, state);
+  const auto newest = [](const replica::SpaceRecord::State& each) {
     return each.blocks().empty() ? 0 : each.blocks().rbegin()->revision();
   };
   const KubernetesRoots* const known = roots_.get();
@@ -140,11 +149,12 @@ void GrowthMonitor::FollowBlocks(const std::shared_ptr<const SpaceRecord::State>
   });
 }
 
-bool GrowthMonitor::EndBlocks(int64_t used, bool has_space, SpaceRecord::State& state) const {
+bool GrowthMonitor::EndBlocks(int64_t used, bool has_space,
+                              replica::SpaceRecord::State& state) const {
   const std::shared_ptr<const KubernetesRoots> known = roots();
-  const auto ends = [&](const SpaceRecord::State::Block& block) {
+  const auto ends = [&](const replica::SpaceRecord::State::Block& block) {
     if (has_space || used < std::min(block.store_bytes() - block.growth_bytes() / 2,
-                                     PercentOf(quota_, kBlockGrowthPercent)))
+                                     replica::PercentOf(quota_, replica::kBlockGrowthPercent)))
       return true;
     // Release 1.3.0 took a whole cluster below /registry/ for one kind.
     const std::optional<KindKey> key = known->Parse(block.prefix());
@@ -160,7 +170,7 @@ bool GrowthMonitor::EndBlocks(int64_t used, bool has_space, SpaceRecord::State& 
   return blocks.size() < before;
 }
 
-void GrowthMonitor::AddBlock(int64_t used, SpaceRecord::State& state) const {
+void GrowthMonitor::AddBlock(int64_t used, replica::SpaceRecord::State& state) const {
   const int64_t last = state.blocks().empty() ? 0 : state.blocks().rbegin()->store_bytes();
   if (used < last + (quota_ - last) / kNextBlockShare || state.blocks_size() >= kMaxBlocks) return;
   const base::MutexLock lock(mutex_);
@@ -197,15 +207,18 @@ GrowthMonitor::Growth GrowthMonitor::Fastest(absl::FunctionRef<bool(const KindKe
   return 2 * most.second.second >= most.first.second ? most.second : most.first;
 }
 
-SpaceReport GrowthMonitor::Report() const {
-  SpaceReport report;
-  const std::shared_ptr<const SpaceRecord::State> state = record_.Get();
+replica::SpaceReport GrowthMonitor::Report() const {
+  replica::SpaceReport report;
+  const std::shared_ptr<const replica::SpaceRecord::State> state = record_.Get();
+  if (has_roots()) report.key_roots = roots()->prefixes;
   for (const auto& block : state->blocks()) report.blocked.push_back(block.name());
-  if (!is_tracking_ || store_.size_bytes() < PercentOf(quota_, kNameGrowthPercent)) return report;
+  if (!is_tracking_ ||
+      store_.size_bytes() < replica::PercentOf(quota_, replica::kNameGrowthPercent))
+    return report;
   const base::MutexLock lock(mutex_);
   const auto [key, bytes] = Fastest([](const KindKey&) { return true; });
   if (bytes > quota_ / kNoiseShare) report.fastest_growing = key.Text();
   return report;
 }
 
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::etcd

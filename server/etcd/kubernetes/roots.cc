@@ -1,33 +1,23 @@
-#include "server/replica/space/kubernetes_keys.h"
+#include "server/etcd/kubernetes/roots.h"
 
 #include <algorithm>
-#include <array>
 
 #include "absl/strings/escaping.h"
-#include "base/byte_codec.h"
+#include "server/replica/space/find_key.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::etcd {
 namespace {
 
-constexpr std::string_view kDefaultRoot = "/registry/";
-constexpr int kMaxDepthProbes = 16;
-constexpr int kMaxKeySegments = 4;        // below the root: group, resource, namespace and name
-constexpr size_t kMaxSegmentBytes = 253;  // of a group, a resource or a namespace
-constexpr std::array<std::string_view, 6> kEssentialKinds = {
-    "leases/", "minions/", "masterleases/", "peerserverleases/", "ranges/", "pintle/"};
+using replica::FindKey;
 
-// `prefix` of `key` with the next segment and its slash. Empty: there is no such segment.
-std::string_view WithNextSegment(std::string_view key, std::string_view prefix) {
-  const size_t length = key.substr(prefix.size(), kMaxSegmentBytes + 1).find('/');
-  return length == key.npos || length == 0 ? "" : key.substr(0, prefix.size() + length + 1);
-}
+constexpr int kMaxDepthProbes = 16;
 
 // Plain keys may begin with /registry/ too, so the prefix alone proves nothing.
 bool IsKubernetesRoot(const kv::ReadView& view, std::string_view root) {
   const auto has = [&](const char* name_space) {
     return FindKey(view, {std::string(root) + "namespaces/" + name_space, ""}).mod_revision > 0;
   };
-  return has("default") && (root == kDefaultRoot || has("kube-system"));
+  return has("default") && (root == kDefaultKeyRoot || has("kube-system"));
 }
 
 // Two ConfigMaps in a namespace that is called "namespaces" make /registry/configmaps/ look like a
@@ -40,57 +30,37 @@ bool HasNamespacedKeys(const kv::ReadView& view, const std::string& root, int& p
   for (int i = 0; i < kMaxDepthProbes; ++i, ++probes) {
     const std::string key = FindKey(view, {from, end_of(root)}).key;
     if (key.empty()) break;
-    const std::string_view resource = WithNextSegment(key, root);
-    if (!resource.empty() && !WithNextSegment(key, resource).empty()) return true;
-    from = resource.empty() ? key + '\0' : end_of(resource);
+    const std::string_view path = std::string_view(key).substr(root.size());
+    const std::string_view resource = FirstKeySegment(path);
+    if (!resource.empty() && !FirstKeySegment(path.substr(resource.size() + 1)).empty())
+      return true;
+    from = resource.empty() ? key + '\0' : end_of(key.substr(0, root.size() + resource.size() + 1));
   }
   return false;
-}
-
-std::optional<KindKey> ParseUnder(std::string_view root, std::string_view key) {
-  std::string_view kind = WithNextSegment(key, root);
-  if (kind.empty()) return std::nullopt;
-  // Custom resources are under their group, and Services and Endpoints under "services".
-  if (kind.substr(root.size()) == "services/" || kind.find('.', root.size()) != kind.npos)
-    kind = WithNextSegment(key, kind);
-  if (kind.empty()) return std::nullopt;
-  std::string_view name_space = WithNextSegment(key, kind);
-  if (name_space.empty()) name_space = kind;
-  // No name has a slash. Such a key may be of a cluster further down that is not known yet.
-  if (key.find('/', name_space.size()) != key.npos) return std::nullopt;
-  return KindKey{root, kind, name_space};
-}
-
-std::string_view BytesOfField(std::string_view message, uint32_t number) {
-  base::ByteReader reader(message);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == number) return field.bytes;
-  }
-  return {};
 }
 
 }  // namespace
 
 std::string KindKey::Text() const {
-  const auto between = [](std::string_view from, std::string_view to) {
-    return absl::CHexEscape(std::string(to.substr(from.size(), to.size() - from.size() - 1)));
-  };
-  std::string text = between(root, kind);
-  if (const size_t slash = text.find('/'); slash != text.npos && !text.starts_with("services/"))
-    text = text.substr(slash + 1) + "." + text.substr(0, slash);
-  if (name_space != kind) text += " in the namespace " + between(kind, name_space);
-  if (root == kDefaultRoot) return text;
-  return text + " under " + (root == "/" ? "/" : between("", root));
+  const std::optional<StorageKey> key = ParseStorageKey(root, name_space);
+  if (!key) return "";
+  std::string text = absl::CHexEscape(key->QualifiedResource());
+  if (!key->name_space.empty())
+    text += " in the namespace " + absl::CHexEscape(std::string(key->name_space));
+  if (root == kDefaultKeyRoot) return text;
+  return text + " under " +
+         (root == "/" ? "/" : absl::CHexEscape(std::string(root.substr(0, root.size() - 1))));
 }
 
 bool KindKey::is_essential() const {
-  return std::ranges::find(kEssentialKinds, kind.substr(root.size())) != kEssentialKinds.end();
+  const std::string_view path = kind.substr(root.size());
+  return path == "leases/" || path == "minions/" || IsServerRecordPath(path);
 }
 
 KubernetesRoots KubernetesRoots::Find(const kv::ReadView& view, std::set<std::string> candidates) {
   KubernetesRoots found;
   // The default is looked for by name, so that no number of other prefixes can hide it.
-  candidates.emplace(kDefaultRoot);
+  candidates.emplace(kDefaultKeyRoot);
   for (const std::string& root : candidates) {  // each comes after those that it is below
     ++found.probes;
     if (!IsKubernetesRoot(view, root)) continue;
@@ -99,39 +69,15 @@ KubernetesRoots KubernetesRoots::Find(const kv::ReadView& view, std::set<std::st
       found.prefixes.push_back(root);
   }
   if (found.prefixes.empty() && FindKey(view, {kCompactRevKey, ""}).mod_revision > 0)
-    found.prefixes.emplace_back(kDefaultRoot);
+    found.prefixes.emplace_back(kDefaultKeyRoot);
   return found;
 }
 
-// The longest root wins.
 std::optional<KindKey> KubernetesRoots::Parse(std::string_view key) const {
-  size_t slash = key.size();
-  for (int segments = 0; segments < kMaxKeySegments && slash > 0; ++segments) {
-    slash = key.rfind('/', slash - 1);
-    if (slash == key.npos) break;
-    const std::string_view root = key.substr(0, slash + 1);
-    if (std::ranges::binary_search(prefixes, root, std::less<>())) return ParseUnder(root, key);
-  }
-  return std::nullopt;
+  const std::optional<StorageKey> parsed = ParseStorageKeyAmong(prefixes, key);
+  if (!parsed) return std::nullopt;
+  return KindKey{parsed->root, key.substr(0, parsed->resource_prefix_size()),
+                 key.substr(0, parsed->namespace_prefix_size())};
 }
 
-FoundKey FindKey(const kv::ReadView& view, kv::KeyRange range, bool reads_value) {
-  const auto found = view.Range(
-      {.range = std::move(range), .limit = 1, .keys_only = !reads_value, .skip_count = true});
-  kv::KeyValueView pair;
-  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return {};
-  return {std::string(pair.key), pair.mod_revision, std::ssize(pair.value)};
-}
-
-std::optional<bool> IsTerminating(std::string_view value) {
-  constexpr std::string_view kMagic("k8s\0", 4);  // of Kubernetes' protobuf envelope
-  constexpr uint32_t kRaw = 2, kMetadata = 1, kDeletionTimestamp = 9;
-  if (value.starts_with("k8s:enc:")) return std::nullopt;
-  // An eviction adds this condition to the pod before it deletes it.
-  if (value.find("DisruptionTarget") != value.npos) return true;
-  if (!value.starts_with(kMagic)) return value.find(R"("deletionTimestamp":")") != value.npos;
-  const std::string_view object = BytesOfField(value.substr(kMagic.size()), kRaw);
-  return !BytesOfField(BytesOfField(object, kMetadata), kDeletionTimestamp).empty();
-}
-
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::etcd

@@ -1,5 +1,5 @@
-// What the member can tell about Kubernetes from keys and values alone, whether Pintle's API or a
-// kube-apiserver has stored them. Pure; any thread.
+// The Kubernetes clusters in a store and the kinds of their keys, told from the keys alone, whether
+// Pintle's API or a kube-apiserver has stored them. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -9,11 +9,9 @@
 #include <vector>
 
 #include "kv/read_view.h"
+#include "object/storage_key.h"
 
-namespace pintle::server::replica {
-
-// Every API server that compacts writes this key once per interval.
-inline constexpr char kCompactRevKey[] = "compact_rev_key";
+namespace pintle::server::etcd {
 
 // Three prefixes of one key, each with its final slash.
 struct KindKey {
@@ -26,13 +24,6 @@ struct KindKey {
   bool is_essential() const;
 };
 
-// The prefix, with its final slash, under which `key` would be the Namespace default. Empty: none.
-inline std::string_view RootOfDefaultNamespace(std::string_view key) {
-  constexpr std::string_view kSuffix = "/namespaces/default";
-  if (!key.ends_with(kSuffix) || !key.starts_with('/')) return {};
-  return key.substr(0, key.size() - kSuffix.size() + 1);
-}
-
 // The --etcd-prefix of each cluster in the store. One may be below another.
 struct KubernetesRoots {
   // `candidates`: results of RootOfDefaultNamespace. It also tries "/registry/".
@@ -44,15 +35,4 @@ struct KubernetesRoots {
   int probes = 0;                       // the keys that Find has looked at
 };
 
-// The first key of the range, with only the size of its value. All is 0 if it is missing or
-// unreadable.
-struct FoundKey {
-  std::string key{};
-  int64_t mod_revision = 0, value_bytes = 0;
-};
-FoundKey FindKey(const kv::ReadView& view, kv::KeyRange range, bool reads_value = false);
-
-// Whether the object is being deleted or evicted. nullopt: the value is encrypted.
-std::optional<bool> IsTerminating(std::string_view value);
-
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::etcd

@@ -1,4 +1,4 @@
-#include "server/replica/space/shrink_monitor.h"
+#include "server/etcd/kubernetes/shrink_monitor.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "server/replica/space_report.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::etcd {
 namespace {
 
 constexpr absl::Duration kMeasurementPause = absl::Milliseconds(100);
@@ -18,16 +18,16 @@ constexpr size_t kMaxRememberedBlocks = 1000;
 void ShrinkMonitor::Tick(absl::Time now) {
   if (now < next_step_) return;
   next_step_ = now + kMeasurementPause;
-  if (store_.size_bytes() < PercentOf(quota_, kNearlyFullPercent) ||
+  if (store_.size_bytes() < replica::PercentOf(quota_, replica::kNearlyFullPercent) ||
       end_bytes_.size() > kMaxRememberedBlocks)
     end_bytes_.clear();
-  const std::shared_ptr<const SpaceRecord::State> recorded = record_.Get();
+  const std::shared_ptr<const replica::SpaceRecord::State> recorded = record_.Get();
   for (const auto& block : recorded->blocks()) {
     if (block.end_bytes() > 0) end_bytes_[block.prefix()] = block.end_bytes();
   }
   bool has_stepped = false;
   if (!recorded->blocks().empty()) {
-    record_.Update([&](SpaceRecord::State& state) {
+    record_.Update([&](replica::SpaceRecord::State& state) {
       has_stepped = !state.blocks().empty();
       if (has_stepped) Step(state);
     });
@@ -35,7 +35,7 @@ void ShrinkMonitor::Tick(absl::Time now) {
   if (!has_stepped) measurement_.reset();  // its view would keep the index's old nodes in memory
 }
 
-void ShrinkMonitor::Step(SpaceRecord::State& state) {
+void ShrinkMonitor::Step(replica::SpaceRecord::State& state) {
   auto& blocks = *state.mutable_blocks();
   if (!measurement_) {
     next_block_ = (next_block_ + 1) % blocks.size();
@@ -79,4 +79,4 @@ int64_t ShrinkMonitor::EndBytesOf(const Measurement& first) const {
   return earlier == end_bytes_.end() ? bytes : std::min(bytes, earlier->second);
 }
 
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::etcd

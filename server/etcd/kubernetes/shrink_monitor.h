@@ -10,11 +10,11 @@
 
 #include "server/replica/space/space_record.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::etcd {
 
 class ShrinkMonitor {
  public:
-  ShrinkMonitor(int64_t quota_bytes, const kv::Store& store, SpaceRecord& record)
+  ShrinkMonitor(int64_t quota_bytes, const kv::Store& store, replica::SpaceRecord& record)
       : quota_(quota_bytes), store_(store), record_(record) {}
 
   void Tick(absl::Time now);
@@ -23,7 +23,7 @@ class ShrinkMonitor {
   struct Measurement {
     std::shared_ptr<const kv::ReadView> view;
     int64_t store_bytes = 0;  // at that view
-    SpaceRecord::State::Block block;
+    replica::SpaceRecord::State::Block block;
     std::string next_key;
     int64_t bytes = 0;
 
@@ -31,12 +31,12 @@ class ShrinkMonitor {
     bool AddSlice();
   };
 
-  void Step(SpaceRecord::State& state);
+  void Step(replica::SpaceRecord::State& state);
   int64_t EndBytesOf(const Measurement& first) const;
 
   const int64_t quota_;
   const kv::Store& store_;
-  SpaceRecord& record_;
+  replica::SpaceRecord& record_;
   absl::Time next_step_ = absl::InfinitePast();
   std::optional<Measurement> measurement_;
   int next_block_ = 0;
@@ -44,4 +44,4 @@ class ShrinkMonitor {
   std::map<std::string, int64_t> end_bytes_;
 };
 
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::etcd

@@ -5,15 +5,14 @@
 
 #include "base/log.h"
 #include "kv/errors.h"
+#include "object/storage_key.h"
 #include "object/text.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/storage/stored_form.h"
-#include "server/replica/space/kubernetes_keys.h"
 
 namespace pintle::server::kube {
 namespace {
 
-using replica::kCompactRevKey;
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
 // Pintle's only keys outside /registry/ (server/process/keyring/join_token.h).

@@ -5,12 +5,12 @@
 #include <variant>
 
 #include "base/status_macros.h"
+#include "object/stored_value.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
-#include "server/replica/space/kubernetes_keys.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -81,7 +81,7 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done, const replica:
   if (rules == nullptr)
     return member_.Propose(replica::RequestKind::kTxn, *encoded, std::move(respond));
   const bool is_terminating = std::ranges::any_of(
-      txn.puts, [](const StoreTxn::Put& put) { return replica::IsTerminating(put.value) == true; });
+      txn.puts, [](const StoreTxn::Put& put) { return IsTerminatingValue(put.value) == true; });
   member_.ProposeEncrypted(*encoded, is_terminating, std::move(respond));
 }
 

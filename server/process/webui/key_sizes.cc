@@ -84,7 +84,8 @@ void KeySizes::Count::Step() {
 
 void KeySizes::Count::Finish() {
   const absl::Time now = base::MonotonicNow();
-  auto sizes = std::make_shared<Sizes>(Sizes{std::exchange(tally, {}).Finish(), now});
+  auto sizes =
+      std::make_shared<Sizes>(Sizes{std::exchange(tally, activity::KeyTally()).Finish(), now});
   // Each key was counted at some moment between the two.
   sizes->window = begun + (now - begun) / 2 - since.time;
   sizes->is_window_estimated = is_since_estimated || now - begun > sizes->window / 10;
@@ -95,7 +96,9 @@ void KeySizes::Count::Finish() {
   not_before = now + std::max(kLeastPause, kPauseForWork * std::exchange(took, {}));
 }
 
-KeySizes::KeySizes(replica::LocalMember& member) : count_(std::make_shared<Count>(member)) {}
+KeySizes::KeySizes(replica::LocalMember& member,
+                   std::function<std::vector<std::string>()> key_roots)
+    : count_(std::make_shared<Count>(member)), key_roots_(std::move(key_roots)) {}
 
 void KeySizes::NoteRevision() {
   const RevisionAt now{count_->member.view()->revision(), base::MonotonicNow()};
@@ -116,7 +119,8 @@ std::shared_ptr<const KeySizes::Sizes> KeySizes::Read() {
     // The last count is from before the last browser left.
     if (base::MonotonicNow() - count_->not_before > kOverdue) count_->newest = nullptr;
     count_->counting = true;
-    count_->member.RunInBackground([count = count_] {
+    count_->member.RunInBackground([count = count_, roots = key_roots_()] {
+      count->tally = activity::KeyTally(roots);
       count->Begin();
       count->Step();
     });

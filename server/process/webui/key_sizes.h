@@ -5,7 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "server/activity/key_tally.h"
@@ -24,7 +27,8 @@ class KeySizes {
     bool is_window_estimated = false;
   };
 
-  explicit KeySizes(replica::LocalMember& member);
+  // `key_roots`: as KeyTally takes them. It is called in Read.
+  KeySizes(replica::LocalMember& member, std::function<std::vector<std::string>()> key_roots);
 
   // Every few seconds: the revisions say which writes are recent.
   void NoteRevision();
@@ -35,6 +39,7 @@ class KeySizes {
  private:
   struct Count;
   const std::shared_ptr<Count> count_;
+  const std::function<std::vector<std::string>()> key_roots_;
 };
 
 }  // namespace pintle::server::webui

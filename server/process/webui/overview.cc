@@ -197,7 +197,7 @@ Overview::Overview(OverviewOptions options, net::Executor& executor)
     : options_(std::move(options)),
       executor_(executor),
       others_(options_.sources.member, options_.peer_tls, executor),
-      key_sizes_(options_.sources.member),
+      key_sizes_(options_.sources.member, [this] { return options_.sources.space().key_roots; }),
       disk_(options_.sources.member, {options_.data_dir, options_.wal_dir}),
       reports_(options_.sources.member, options_.ask_member),
       top_({.member = options_.sources.member,

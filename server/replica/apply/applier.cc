@@ -85,7 +85,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   for (const Checkpoint& checkpoint : checkpoints_) deps_.integrity.Reached(checkpoint);
   for (const kv::KvHashSpan& span : compacted_) deps_.scanner.ScheduleCompactionHash(*view(), span);
   if (!compacted_.empty() || raised_revision_) deps_.freezer.BeforeCompaction();
-  deps_.growth.AfterBatch();
+  deps_.space_sharing.AfterBatch();
   AnswerAll(last);
   return applied;
 }

@@ -39,7 +39,7 @@
 #include "server/replica/integrity/store_scanner.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/snapshots/store_freezer.h"
-#include "server/replica/space/growth_monitor.h"
+#include "server/replica/space/space_sharing.h"
 #include "server/replica/store/chain_history.h"
 #include "server/replica/time/journal.h"
 #include "watch/hub.h"
@@ -55,7 +55,7 @@ class Applier {
     Cluster& cluster;
     JournalWriter& journal;
     SpaceRecord& space_record;
-    GrowthMonitor& growth;
+    SpaceSharing& space_sharing;
     Lessor& lessor;
     SimpleTokens& tokens;
     Proposals& proposals;

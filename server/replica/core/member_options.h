@@ -31,6 +31,9 @@
 
 namespace pintle::server::replica {
 
+class WriteFilter;
+struct WriteFilterDependencies;
+
 // Both zero: never. At most one of them is set.
 struct AutoCompactorOptions {
   absl::Duration period;
@@ -89,6 +92,11 @@ struct MemberOptions {
   absl::Duration lease_checkpoint_interval = absl::Minutes(5);
   int64_t quota_bytes = int64_t{2} << 30;         // of the store (quota.h); 0: none
   std::map<std::string, int64_t> prefix_budgets;  // in bytes (space/space_sharing.h)
+  // Null: only the quota and the budgets reject writes (space/write_filter.h).
+  std::function<std::unique_ptr<WriteFilter>(const WriteFilterDependencies&)> make_write_filter;
+  // What a client writes whenever it compacts the store (space/early_compactor.h); empty: none
+  // does.
+  std::string compaction_claim_key;
   // Compactions that the leader proposes by itself.
   AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).

@@ -232,7 +232,6 @@ class Member final : public LocalMember {
   AutoCompactor auto_compactor_;
   SpaceRecord space_record_;
   EarlyCompactor early_compactor_;
-  GrowthMonitor growth_;
   PrefixBudgets budgets_;
   SpaceSharing space_sharing_;
   FrozenReaders frozen_readers_;

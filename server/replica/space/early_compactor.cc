@@ -7,7 +7,7 @@
 #include "base/timers.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/early_bookmarks.h"
-#include "server/replica/space/kubernetes_keys.h"
+#include "server/replica/space/find_key.h"
 #include "server/replica/space_report.h"
 
 namespace pintle::server::replica {
@@ -103,7 +103,8 @@ void EarlyCompactor::TakeNotes(absl::Time now, const kv::ReadView& view, int64_t
 // The key outlives the API server that wrote it, so only a recent write counts. The record
 // carries that over a restart.
 bool EarlyCompactor::KubernetesCompacts(absl::Time now, const kv::ReadView& view) {
-  const int64_t revision = FindKey(view, {kCompactRevKey, ""}).mod_revision;
+  const std::string& key = deps_.options.compaction_claim_key;
+  const int64_t revision = key.empty() ? 0 : FindKey(view, {key, ""}).mod_revision;
   // A member that catches up also applies old writes.
   if (!claim_ || !deps_.lifecycle.Serves(Access::kKeys)) claim_ = {now, revision};
   if (revision != claim_->revision) {

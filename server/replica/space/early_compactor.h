@@ -73,7 +73,7 @@ class EarlyCompactor {
   std::deque<Note> notes_;  // of the uncompacted history, at most one per thousandth of the quota
   int64_t compacted_bytes_ = 0;  // outdated_bytes of the newest note that a compaction has passed
 
-  std::optional<Note> claim_;  // when the last write of kCompactRevKey was first seen
+  std::optional<Note> claim_;  // when the last write of the claim key was first seen
   bool has_seen_claim_ = false;
   absl::Duration claim_interval_;
 

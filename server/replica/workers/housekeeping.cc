@@ -123,7 +123,7 @@ void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   deps_.quota.Look(now);
   deps_.auto_compactor.Tick(now, leads, deps_.store.view()->revision());
   deps_.early_compactor.Tick(now, leads);
-  deps_.growth.Tick(now);
+  deps_.space_sharing.Tick(now);
   deps_.integrity.Tick(now, leads);
 }
 

@@ -28,9 +28,9 @@
 #include "server/replica/space/auto_compactor.h"
 #include "server/replica/space/defragment_scheduler.h"
 #include "server/replica/space/early_compactor.h"
-#include "server/replica/space/growth_monitor.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/space_control.h"
+#include "server/replica/space/space_sharing.h"
 #include "server/replica/store/index_keeper.h"
 #include "server/replica/store/store_repair.h"
 #include "server/replica/timelines/timeline_keeper.h"
@@ -68,7 +68,7 @@ class Housekeeping {
     Quota& quota;
     AutoCompactor& auto_compactor;
     EarlyCompactor& early_compactor;
-    GrowthMonitor& growth;
+    SpaceSharing& space_sharing;
   };
   explicit Housekeeping(const Dependencies& dependencies) : deps_(dependencies) {}
 

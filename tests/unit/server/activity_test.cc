@@ -203,8 +203,24 @@ TEST(KeyTally, FindsTheNamespaceOfEachLayoutOfKeys) {
       {"/registry/namespaces/shop", ""},
       {"/registry/pintle/web-ui/sessions/1", ""},
       {"/registry/", ""},
+      {"/registry/pintle/quota-recounts/shop", ""},
+      {"/tenants/a/pods/shop/web", "shop"},
       {"/other/pods/shop/web", ""}};
-  for (const auto& [key, name] : namespaces) EXPECT_EQ(NamespaceOfKey(key), name) << key;
+  for (const auto& [key, name] : namespaces) {
+    KeyTally tally({"/tenants/a/"});
+    tally.Add({.key = key, .live = true, .live_bytes = 1});
+    const std::vector<Tally> rows = std::move(tally).Finish().namespaces;
+    EXPECT_EQ(rows.empty() ? "" : rows[0].name, name) << key;
+  }
+}
+
+TEST(KeyTally, CountsResourcesApartUnderAnyRoot) {
+  KeyTally tally({"/tenants/a/"});
+  tally.Add({.key = "/tenants/a/pods/shop/web", .live = true, .live_bytes = 2});
+  tally.Add({.key = "/tenants/a/secrets/shop/web", .live = true, .live_bytes = 1});
+  const KeyTally::Result result = std::move(tally).Finish();
+  ASSERT_EQ(result.prefixes.size(), 2);
+  EXPECT_EQ(result.prefixes[0].name, "/tenants/a/pods/");
 }
 
 TEST(KeyTally, FindsALargeGroupAmongMoreThanItKeeps) {

@@ -8,5 +8,5 @@ pintle_test(replica_test
     history_guard_test.cc succession_test.cc level_keeper_test.cc early_compactor_test.cc space_sharing_test.cc
     archive_spool_test.cc old_data_test.cc peer_memory_test.cc
   SUPPORT virtual_cluster.cc virtual_member.cc ../../base/fault_point_counts.cc ../../net/tls_support.cc
-  DEPS pintle_member pintle_asio absl::strings
+  DEPS pintle_member pintle_kind_filter pintle_asio absl::strings
   LABELS store)

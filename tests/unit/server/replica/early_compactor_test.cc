@@ -3,8 +3,8 @@
 
 #include <map>
 
+#include "object/storage_key.h"
 #include "server/replica/early_bookmarks.h"
-#include "server/replica/space/kubernetes_keys.h"
 #include "tests/unit/server/replica/filling_cluster.h"
 
 namespace pintle::server::replica {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "proto/etcd/rpc.pb.h"
+#include "server/etcd/kubernetes/kind_filter.h"
 #include "server/replica/space_report.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
 
@@ -24,6 +25,7 @@ class FillingCluster : public testing::Test {
     for (size_t place = 0; place < 3; ++place) {
       cluster_.member(place).Configure([configure](MemberOptions& options) {
         options.quota_bytes = kQuota;
+        etcd::ApplyKubernetesSpacePolicy(options);
         options.content_check_interval = absl::InfiniteDuration();
         configure(options);
       });

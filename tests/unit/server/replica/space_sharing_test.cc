@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "kv/errors.h"
-#include "server/replica/space/default_objects.h"
-#include "server/replica/space/kubernetes_keys.h"
+#include "object/stored_value.h"
+#include "server/etcd/kubernetes/roots.h"
 #include "tests/unit/server/replica/filling_cluster.h"
 
 namespace pintle::server::replica {
@@ -260,6 +260,7 @@ TEST_F(SpaceSharingTest, FindsClustersUnderOtherPrefixes) {
   CreateUntilRejected("/tenants/b/pods/shop/").IgnoreError();
   EXPECT_THAT(report().blocked, ElementsAre("pods in the namespace shop under /tenants/b"));
   EXPECT_TRUE(Create("/tenants/a/pods/shop/").ok());
+  EXPECT_THAT(report().key_roots, ElementsAre("/tenants/a/", "/tenants/b/"));
 }
 
 class EtcdPrefixTest : public FillingCluster, public testing::WithParamInterface<const char*> {};
@@ -288,6 +289,13 @@ TEST_P(EtcdPrefixTest, BlocksOneResourceOfOneCluster) {
 INSTANTIATE_TEST_SUITE_P(Prefixes, EtcdPrefixTest,
                          testing::Values("", "/registry/blue", "/registry/blue.example",
                                          "/a/b/c/d/e/f/g/h", "/tenants/services"));
+
+TEST_F(SpaceSharingTest, BlocksNoKindWithoutAWriteFilter) {
+  Start([](MemberOptions& options) { options.make_write_filter = nullptr; });
+  AddKubernetes();
+  EXPECT_EQ(CreateUntilRejected(kReports), kv::ErrNoSpace());
+  EXPECT_THAT(report().blocked, IsEmpty());
+}
 
 TEST_F(SpaceSharingTest, LeavesPlainKeysToTheQuota) {
   Start();
@@ -423,7 +431,7 @@ TEST_F(SpaceSharingTest, CountsNestedBudgetsAsAScanDoes) {
 }
 
 TEST(KubernetesRoots, TellsTheKindAndTheNamespace) {
-  const KubernetesRoots roots{.prefixes = {"/a.b/", "/registry/", "/registry/blue/"}};
+  const etcd::KubernetesRoots roots{.prefixes = {"/a.b/", "/registry/", "/registry/blue/"}};
   const std::map<std::string, std::string> names = {
       {"/registry/pods/shop/web", "pods in the namespace shop"},
       {"/registry/clusterroles/system:a.b", "clusterroles"},
@@ -440,20 +448,20 @@ TEST(KubernetesRoots, TellsTheKindAndTheNamespace) {
       {"/registry/t.example/", ""},
       {"/registry2/pods/shop/web", ""}};
   for (const auto& [key, name] : names) {
-    const std::optional<KindKey> parsed = roots.Parse(key);
+    const std::optional<etcd::KindKey> parsed = roots.Parse(key);
     EXPECT_EQ(parsed ? parsed->Text() : "", name) << key;
   }
 }
 
-TEST(IsTerminating, ReadsJsonAndProtobuf) {
+TEST(IsTerminatingValue, ReadsJsonAndProtobuf) {
   const auto protobuf = [](char tag) {
     return std::string("k8s\0\x12\x06\x0a\x04", 8) + tag + "\x02\x08\x01";
   };
-  EXPECT_EQ(IsTerminating(kTerminating), true);
-  EXPECT_EQ(IsTerminating(R"({"data":{"a":"{\"deletionTimestamp\":\"x\"}"}})"), false);
-  EXPECT_EQ(IsTerminating(protobuf(9 << 3 | 2)), true);
-  EXPECT_EQ(IsTerminating(protobuf(8 << 3 | 2)), false);
-  EXPECT_EQ(IsTerminating("k8s:enc:aescbc:v1:a:"), std::nullopt);
+  EXPECT_EQ(IsTerminatingValue(kTerminating), true);
+  EXPECT_EQ(IsTerminatingValue(R"({"data":{"a":"{\"deletionTimestamp\":\"x\"}"}})"), false);
+  EXPECT_EQ(IsTerminatingValue(protobuf(9 << 3 | 2)), true);
+  EXPECT_EQ(IsTerminatingValue(protobuf(8 << 3 | 2)), false);
+  EXPECT_EQ(IsTerminatingValue("k8s:enc:aescbc:v1:a:"), std::nullopt);
 }
 
 }  // namespace
