@@ -1,11 +1,15 @@
 #include "server/health/gathering.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/check.h"
 #include "net/io/connect_failure.h"
+#include "proto/pintle/state.pb.h"
+#include "server/replica/membership/member_codec.h"
 
 namespace pintle::server::health {
 namespace {
@@ -109,6 +113,32 @@ absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>&
     survey.members.push_back(ReportOn(member, survey.cluster_id, responses));
   std::ranges::sort(survey.members, {}, &MemberReport::label);
   AddUnlisted(responses, survey);
+  return survey;
+}
+
+// GatherSurvey follows peer URLs. So each member's two kinds of URLs change places in the
+// responses, and change back in the survey.
+PeerResponse ResponseOfClientPort(absl::StatusOr<MemberFacts> facts) {
+  if (!facts.ok()) return {facts.status()};
+  PeerResponse response{absl::NotFoundError("it has no member list yet"), *std::move(facts)};
+  replica::JoinFacts listing{response.cluster_id(), raft::Index(response.facts->applied), {}};
+  pintlepb::MemberList list;
+  std::string bytes;
+  if (!absl::Base64Unescape(response.facts->member_list.value_or(""), &bytes) ||
+      !list.ParseFromString(bytes) || !replica::FromProto(list, listing.list) ||
+      listing.list.members.empty())
+    return response;
+  for (replica::ClusterMember& each : listing.list.members) each.peer_urls.swap(each.client_urls);
+  response.listing = std::move(listing);
+  return response;
+}
+
+absl::StatusOr<Survey> GatherSurveyAsClient(AskUrls ask,
+                                            const std::vector<std::string>& endpoints) {
+  absl::StatusOr<Survey> survey = GatherSurvey(ask, endpoints, /*cluster_id=*/0);
+  if (!survey.ok()) return survey;
+  for (replica::ClusterMember& each : survey->list.members) each.peer_urls.swap(each.client_urls);
+  for (MemberReport& each : survey->members) each.member.peer_urls.swap(each.member.client_urls);
   return survey;
 }
 

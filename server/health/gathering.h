@@ -47,6 +47,12 @@ using AskUrls = absl::FunctionRef<void(const std::vector<std::string>&, PeerResp
 // other clusters are ignored. UNAVAILABLE: no member responds.
 absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>& peer_urls,
                                     uint64_t cluster_id);
+
+// The same through client ports, for which `ask` adds the results of ResponseOfClientPort. Each
+// report's `url` is then a client URL.
+absl::StatusOr<Survey> GatherSurveyAsClient(AskUrls ask, const std::vector<std::string>& endpoints);
+PeerResponse ResponseOfClientPort(absl::StatusOr<MemberFacts> facts);
+
 Finding SurveyFailure(const absl::Status& error);
 
 }  // namespace pintle::server::health

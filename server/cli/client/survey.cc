@@ -10,7 +10,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/advice.h"
@@ -18,12 +17,10 @@
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
-#include "proto/pintle/state.pb.h"
 #include "server/cli/host/data_files.h"
 #include "server/etcd/etcd_face.h"
 #include "server/health/gathering.h"
 #include "server/health/trial_rules.h"
-#include "server/replica/membership/member_codec.h"
 #include "server/replica/peers/peer_join.h"
 
 namespace pintle::server::cli {
@@ -62,22 +59,8 @@ PeerResponse AskPeer(const Connector& connector, const std::string& url) {
   return response;
 }
 
-// The list has each member's client URLs in the place of its peer URLs, and the other way around,
-// so that health::GatherSurvey follows the former.
 PeerResponse AskClientPort(const Connector& connector, const std::string& url) {
-  absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-  if (!facts.ok()) return {facts.status()};
-  PeerResponse response{absl::NotFoundError("it has no member list yet"), *std::move(facts)};
-  replica::JoinFacts listing{response.cluster_id(), raft::Index(response.facts->applied), {}};
-  pintlepb::MemberList list;
-  std::string bytes;
-  if (!absl::Base64Unescape(response.facts->member_list.value_or(""), &bytes) ||
-      !list.ParseFromString(bytes) || !replica::FromProto(list, listing.list) ||
-      listing.list.members.empty())
-    return response;
-  for (replica::ClusterMember& each : listing.list.members) each.peer_urls.swap(each.client_urls);
-  response.listing = std::move(listing);
-  return response;
+  return health::ResponseOfClientPort(FetchFacts(connector, url));
 }
 
 absl::StatusOr<std::string> FetchFactsText(Client& client, bool is_peer_port) {
@@ -157,15 +140,14 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
 
 absl::StatusOr<Survey> SurveyAsClient(const Connector& connector,
                                       const std::vector<std::string>& endpoints) {
-  absl::StatusOr<Survey> survey = TakeSurvey(connector, endpoints, /*cluster_id=*/0);
+  absl::StatusOr<Survey> survey =
+      health::GatherSurveyAsClient(std::bind_front(AskPeers, std::cref(connector)), endpoints);
   if (!survey.ok()) {
     return base::WithAdvice(
         survey.status(),
         "Check the endpoints, and --cacert, --cert and --key. With etcd authentication, the user "
         "needs the role root, and a password needs a quorum.");
   }
-  for (replica::ClusterMember& each : survey->list.members) each.peer_urls.swap(each.client_urls);
-  for (MemberReport& each : survey->members) each.member.peer_urls.swap(each.member.client_urls);
   return survey;
 }
 
