@@ -7,6 +7,7 @@ from typing import Any
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import POD, UndoTest, item, path_of
+from tests.lib.etcd import encoded
 from tests.lib.processes import BINARY, main, run
 
 Json = dict[str, Any]
@@ -215,6 +216,18 @@ class PlainKeys(ArchiveTest):
         for limit, names in ((100, "db a db b db d web active daily manual"), (5, "db db db web daily")):
             rows = json.loads(self.pintle("history", since, "-n", "shop", f"--limit={limit}", "--json"))["changes"]
             self.assertEqual([row["name"] for row in rows], names.split())
+
+    def test_a_request_that_deletes_many_keys_is_one_row(self) -> None:
+        self.start()
+        for first in range(0, 5000, 100):
+            self.cluster.gateway().must("kv/txn", {"success": [
+                {"request_put": {"key": encoded(f"/app/{i}")}} for i in range(first, first + 100)]})
+        since = self.put_archived("tick") + 1
+        self.cluster.etcdctl("del", "--prefix", "/app/")
+        self.put_archived("tick")
+        self.assertRegex(self.pintle("history", f"--since={since}"), r"key /app/0\n +also deleted: keys \(4999\)\n")
+        found = json.loads(self.pintle("history", "--prefix=/app/", "--json"))
+        self.assertEqual(([row["consequenceCount"] for row in found["changes"]], found["truncated"]), ([4999], False))
 
     def test_a_gap_is_named(self) -> None:
         self.start()

@@ -174,7 +174,7 @@ class Undo(UndoTest):
         self.assertRegex(history, r'created +tests\n\d+ +\S+Z +changed +tests as alice\n +data.a: \(hidden\) -> \(hidden\)\n'
                                   r' +metadata.labels.x: \(none\) -> "y"')
         self.assertIn('data.a: "b2xk" -> "bmV3"', self.pintle("history", "secret/db", "--full"))
-        self.assertIn("--overwrite replaces it", self.undo("secret/db", f"--at={before}"))
+        self.assertIn("--overwrite replaces it", self.undo("secret/db", f"--at={before}", status=1))
         self.assertEqual(self.get("default", "Secret/db")["data"], {"a": "bmV3"})
         self.undo("secret/db", f"--at={before}", "--overwrite")
         self.assertEqual(self.get("default", "Secret/db")["data"], {"a": "b2xk"})

@@ -64,7 +64,7 @@ class Commands(SeveralUsersTest):
         self.assertEqual([self.api.status(path_of("real", name)) for name in names], [200, 200, 404])
         undone = self.changes("configmap/a", "-n", "real")[-1]
         self.assertEqual((undone["by"], undone["commandName"]), (os.environ.get("SUDO_USER", "root"), "pintle undo"))
-        self.assertRegex(self.undo(undone["command"]), "(?s)leave +ConfigMap/a +created by .*--delete-created.*Not all")
+        self.assertRegex(self.undo(undone["command"], status=1), "(?s)leave +ConfigMap/a +created by .*--delete-created.*Not all")
         self.assertIn("Done", self.undo(undone["command"], "--delete-created"))
         self.assertEqual([self.api.status(path_of("real", name)) for name in names], [404] * 3)
 
@@ -104,7 +104,7 @@ class Commands(SeveralUsersTest):
     def test_a_created_namespace_is_not_deleted_with_anothers_objects(self) -> None:
         self.act("bob", "POST", path_of(None, "Namespace"), item("Namespace", "shared"), session="create")
         self.act("carol", "POST", path_of("shared", "ConfigMap"), item("ConfigMap", "hers"))
-        output = self.undo(self.command_of(None, "Namespace/shared"), "--delete-created")
+        output = self.undo(self.command_of(None, "Namespace/shared"), "--delete-created", status=1)
         self.assertRegex(output, "leave +Namespace/shared +ConfigMap/hers would go with it")
         self.assertNotIn("deletionTimestamp", self.get(None, "Namespace/shared")["metadata"])
 
@@ -199,7 +199,7 @@ class Details(SeveralUsersTest):
         self.act("bob", "PATCH", path, env("2"), session="env")
         command = self.command_of("gone", "Deployment/web")
         self.act("carol", "PATCH", path, env(None))
-        self.assertRegex(self.undo(command), "leave +Deployment/web")
+        self.assertRegex(self.undo(command, status=1), "leave +Deployment/web")
 
     def test_an_edit_is_reversed_after_its_stored_version_is_retired(self) -> None:
         crd = path_of(None, "CustomResourceDefinition/" + self.define("Site"))

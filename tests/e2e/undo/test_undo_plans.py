@@ -4,19 +4,15 @@ import json
 import os
 import re
 import shlex
-import shutil
 import tempfile
 from pathlib import Path
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put
-from tests.e2e.undo.several_users import SeveralUsersTest, binding
+from tests.e2e.undo.several_users import SeveralUsersTest
 from tests.e2e.undo.undo_cluster import POD, item, path_of
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.processes import BINARY, fetch_conda, main, run
 
-EVE, ANN = {"kind": "User", "name": "eve"}, {"kind": "User", "name": "ann"}
-GUEST = binding("RoleBinding", "guest", EVE)
-TEAM = {**binding("RoleBinding", "team", EVE), "subjects": [EVE, ANN]}
 CHART = """apiVersion: v1
 kind: ConfigMap
 metadata: {name: app}
@@ -69,36 +65,6 @@ class Tools(SeveralUsersTest):
 
 
 class Replacements(Tools):
-    def test_a_created_namespace_is_not_deleted_with_what_is_left_alone(self) -> None:
-        self.act("bob", "POST", path_of(None, "Namespace"), item("Namespace", "edited"), session="apply1")
-        self.act("bob", "POST", path_of("edited", "ConfigMap"), config("app"), session="apply1")
-        self.act("carol", "PATCH", path_of("edited", "ConfigMap/app"), {"data": {"a": "hers"}})
-        output = self.undo(self.command_of(None, "Namespace/edited"), "--delete-created")
-        self.assertRegex(output, "leave +ConfigMap/app")
-        self.assertEqual(self.status_of("edited", "ConfigMap/app"), 200)
-
-    def test_a_created_namespace_is_not_deleted_with_what_is_excluded(self) -> None:
-        self.act("bob", "POST", path_of(None, "Namespace"), item("Namespace", "spared"), session="apply2")
-        self.act("bob", "POST", path_of("spared", "ConfigMap"), config("app"), session="apply2")
-        self.undo(self.command_of(None, "Namespace/spared"), "--delete-created", "--exclude=configmap/app")
-        self.assertEqual(self.status_of("spared", "ConfigMap/app"), 200)
-
-    def test_a_created_namespace_is_not_deleted_with_objects_outside_the_selection(self) -> None:
-        since = self.revision()
-        self.new_namespace("kinds", config("app"))
-        self.undo("--kind=namespaces", f"--since={since}", "--delete-created")
-        self.assertEqual(self.status_of("kinds", "ConfigMap/app"), 200)
-
-    def test_no_binding_returns_into_anothers_namespace_of_that_name(self) -> None:
-        self.new_namespace("reused", GUEST)
-        since = self.revision()
-        self.delete(None, "Namespace/reused")
-        until, fresh = self.revision(), item("Namespace", "reused")
-        fresh["metadata"]["labels"] = {"tenant": "other"}
-        self.act("bob", "POST", path_of(None, "Namespace"), fresh)
-        self.assertRegex(self.undo(f"--since={since}", f"--until={until}"), "leave +Namespace/reused")
-        self.assertEqual(self.status_of("reused", "RoleBinding/guest"), 404)
-
     def test_no_binding_returns_to_a_release_that_was_installed_again_without_it(self) -> None:
         self.new_namespace("again")
         self.helm("again", "install web CHART")
@@ -117,45 +83,6 @@ class Replacements(Tools):
         self.undo("namespace/pruned", f"--from={self.folder}/pruned.db")
         self.assertEqual(self.status_of("pruned", "RoleBinding/guest"), 404)
 
-    def test_an_archive_that_is_behind_widens_no_binding(self) -> None:
-        self.new_namespace("behind", TEAM)
-        self.wait_archived(at := self.archive_now())
-        shutil.copytree(f"{self.folder}/archive", f"{self.folder}/behind")
-        self.act("bob", "PATCH", path_of("behind", "RoleBinding/team"), {"subjects": [ANN]})
-        self.undo("namespace/behind", f"--at={at}", "--overwrite", f"--from={self.folder}/behind",
-                  f"--kubeconfig={self.cluster.kubeconfig()}")
-        self.assertEqual(len(self.get("behind", "RoleBinding/team")["subjects"]), 1)
-
-    def test_a_namespace_that_was_deleted_twice_returns_with_its_bindings(self) -> None:
-        for name, form in (("twice1", "namespace/twice1 --at"), ("twice2", "-n twice2 --since")):
-            with self.subTest(form):
-                self.new_namespace(name, GUEST, item("ServiceAccount", "robot"), config("app"))
-                before = self.revision()
-                self.delete(None, f"Namespace/{name}")
-                self.undo(f"namespace/{name}")
-                self.delete(None, f"Namespace/{name}")
-                self.undo(*form.split(), str(before))
-                self.assertEqual([self.status_of(name, each) for each in ("RoleBinding/guest", "ServiceAccount/robot")],
-                                 [200] * 2)
-
-    def test_a_binding_that_is_named_with_a_window_returns(self) -> None:
-        self.new_namespace("named", GUEST)
-        since = self.revision()
-        self.delete("named", "RoleBinding/guest")
-        self.undo("rolebinding/guest", "-n", "named", f"--since={since}")
-        self.assertEqual(self.status_of("named", "RoleBinding/guest"), 200)
-
-    def test_an_edit_that_a_replacement_has_kept_is_not_called_done(self) -> None:
-        self.new_namespace("kept", config("a"), config("b"))
-        for name in "ab":
-            self.act("bob", "PATCH", path_of("kept", f"ConfigMap/{name}"), {"data": {"a": "bad"}}, session="apply3")
-        command = self.command_of("kept", "ConfigMap/a")
-        self.delete("kept", "ConfigMap/b")
-        self.undo("configmap/b", "-n", "kept")
-        output = self.undo(command)
-        self.assertIn("ConfigMap/b", output)
-        self.assertEqual("Done" in output, self.get("kept", "ConfigMap/b")["data"] == {"a": "old"})
-
     def test_at_restores_the_record_of_that_time(self) -> None:
         self.new_namespace("upgraded")
         self.helm("upgraded", "install web CHART")
@@ -164,26 +91,6 @@ class Replacements(Tools):
         self.helm("upgraded", "uninstall web")
         self.undo("namespace/upgraded", f"--at={before}")
         self.assertEqual((self.records("upgraded"), self.status_of("upgraded", "RoleBinding/guest")), (["deployed"], 200))
-
-    def test_at_with_by_keeps_anothers_narrowing_of_a_later_life(self) -> None:
-        self.new_namespace("later", TEAM)
-        before, path = self.revision(), path_of("later", "RoleBinding/team")
-        self.act("alice", "DELETE", path)
-        self.act("alice", "POST", path_of("later", "RoleBinding"), TEAM)
-        self.act("bob", "PATCH", path, {"subjects": [ANN]})
-        self.act("alice", "DELETE", path)
-        self.undo("namespace/later", f"--at={before}", "--by=alice")
-        self.assertEqual(len(self.api.get(path)["subjects"]), 1)
-
-    def test_a_binding_returns_only_with_its_owner(self) -> None:
-        self.new_namespace("owned")
-        owner = self.create("owned", config("grant"))
-        self.create("owned", {**GUEST, "metadata": item("RoleBinding", "guest", owner)["metadata"]})
-        since = self.revision()
-        self.delete("owned", "ConfigMap/grant")
-        self.api.wait_gone(path_of("owned", "RoleBinding/guest"))
-        self.undo("-n", "owned", f"--since={since}", "--only=rolebindings")
-        self.assertEqual(self.status_of("owned", "RoleBinding/guest"), self.status_of("owned", "ConfigMap/grant"))
 
     def test_a_label_that_released_a_pod_is_not_called_reversed(self) -> None:
         self.new_namespace("released", deployment("web", 1))
@@ -201,23 +108,6 @@ class Replacements(Tools):
         self.api.wait_gone(path_of("sealed", "Secret/db"))
         flags = [each for each in self.cluster.members[0].arguments[1:] if "encryption-provider" not in each]
         self.assertNotIn("Done", self.run_while_archiving(["undo", "configmap/owner", "-n", "sealed", "--", *flags], 0))
-
-    def test_at_restores_a_namespace_whose_replacement_was_deleted_too(self) -> None:
-        self.new_namespace("replaced", config("app"))
-        before = self.revision()
-        self.delete(None, "Namespace/replaced")
-        self.new_namespace("replaced")
-        self.delete(None, "Namespace/replaced")
-        self.undo("namespace/replaced", f"--at={before}")
-        self.assertEqual(self.status_of("replaced", "ConfigMap/app"), 200)
-
-    def test_what_went_with_another_life_of_a_namespace_is_named(self) -> None:
-        self.new_namespace("lives", config("first"))
-        since = self.revision()
-        self.delete(None, "Namespace/lives")
-        self.new_namespace("lives", config("second"))
-        self.delete(None, "Namespace/lives")
-        self.assertIn("ConfigMap/second", self.undo("-n", "lives", f"--since={since}"))
 
 
 class Keys(ArchiveTest):
@@ -275,10 +165,20 @@ class RealClients(Tools):
                 self.helm(name, "upgrade web CHART --set a=new")
                 since = self.revision()
                 self.helm(name, line)
-                commands = self.suggested(since)
-                self.assertIn("Done", self.undo(*commands[0], "--delete-created"))
-                self.assertEqual((len(commands), self.records(name), self.get(name, "ConfigMap/app")["data"]),
-                                 (1, ["superseded", "deployed"], {"a": "new"}))
+                window = (f"--since={since}", f"--until={self.revision()}")
+                self.assertIn("Done", self.undo(*window, "--overwrite", "--delete-created"))
+                self.assertEqual((self.records(name), self.get(name, "ConfigMap/app")["data"]),
+                                 (["superseded", "deployed"], {"a": "new"}))
+
+    def test_the_advice_for_an_upgrade_leaves_helm_consistent(self) -> None:
+        self.new_namespace("advised")
+        self.helm("advised", "install web CHART")
+        since = self.revision()
+        self.helm("advised", "upgrade web CHART --set a=wrong")
+        advice, = {row["undo"] for flags in ((), ("--kind=cm",)) for row in self.changes(f"--since={since}", *flags)}
+        self.helm("advised", advice.removeprefix("helm "))
+        self.helm("advised", "upgrade web CHART --reuse-values")
+        self.assertEqual(self.get("advised", "ConfigMap/app")["data"], {"a": "old"})
 
     def test_kubectl(self) -> None:
         labelled = [{**each, "metadata": {"name": each["metadata"]["name"], "labels": {"set": "x"}}}

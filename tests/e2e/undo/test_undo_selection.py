@@ -1,10 +1,11 @@
-"""Which versions of which objects `pintle undo` chooses, and the commands that it advises for the rest."""
+"""Which versions of which objects `pintle undo` chooses, and the commands that it advises for the rest.
+The cases that need neither a real process nor a command line are in tests/unit/server/undo."""
 
 import json
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put
 from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
-from tests.e2e.undo.undo_cluster import POD, item, path_of
+from tests.e2e.undo.undo_cluster import item, path_of
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
@@ -28,32 +29,6 @@ class Objects(SeveralUsersTest):
         return {each["metadata"]["name"]: each["data"]["a"] for each in self.api.items(path_of(namespace, "ConfigMap"))
                 if "a" in each["data"]}
 
-    def test_a_release_returns_whole_without_what_was_revoked_later(self) -> None:
-        for namespace, revoker, form in (("helm1", "alice", "namespace/helm1 --at"), ("helm2", "bob", "namespace/helm2 --at"),
-                                         ("helm3", "bob", "-n helm3 --by alice --since")):
-            with self.subTest(form):
-                self.new_namespace(namespace, GUEST, config("obsolete"))
-                release, before = self.install(namespace), self.revision()
-                self.uninstall("alice", release)
-                self.remove(revoker, namespace, "RoleBinding/guest")
-                self.remove("bob", namespace, "ConfigMap/obsolete")
-                output = self.undo(*form.split(), str(before))
-                self.assertEqual({self.api.status(path) for path in release}, {200}, output)
-                self.assertEqual(self.api.get(release[-1])["metadata"]["labels"]["status"], "deployed")
-                self.assertEqual(self.api.status(path_of(namespace, "RoleBinding/guest")), 404)
-                self.assertEqual(self.values(namespace), {"obsolete": "old"} if "--at" in form else {})
-                if "--at" in form:
-                    self.assertRegex(output, f"(?s)RoleBinding/guest +it grants access.*as {revoker}.*Not all")
-
-    def test_a_binding_of_a_release_that_is_revoked_after_an_undo_stays_deleted(self) -> None:
-        self.new_namespace("twice")
-        release, before = self.install("twice"), self.revision()
-        self.uninstall("alice", release)
-        self.undo("namespace/twice", f"--at={before}")
-        for path in release[:2]:
-            self.act("alice", "DELETE", path)
-        self.assertIn("nothing to restore", self.undo("namespace/twice", f"--at={before}"))
-
     def test_the_servers_own_writes_have_an_author(self) -> None:
         self.new_namespace("own", config("lost"))
         role = item("ClusterRole", "own", rules=[{"apiGroups": [""], "resources": ["widgets"], "verbs": ["get"]}])
@@ -63,30 +38,6 @@ class Objects(SeveralUsersTest):
         wait_for("the aggregation", lambda: "widgets" in json.dumps(self.api.get(path_of(None, "ClusterRole/admin"))))
         self.remove("alice", "own", "ConfigMap/lost")
         self.assertNotIn("unknown author", self.undo("--by=alice", f"--since={before}", "--dry-run"))
-
-    def test_at_reverses_the_changes_of_every_user(self) -> None:
-        names = ("his", "hers", "edited")
-        self.new_namespace("everyone", *map(config, names))
-        before = self.revision()
-        for user, name in (("bob", "his"), ("alice", "hers")):
-            self.remove(user, "everyone", f"ConfigMap/{name}")
-            self.edit(user, "everyone", "edited")
-        self.undo("namespace/everyone", f"--at={before}", "--overwrite")
-        self.assertEqual(self.values("everyone"), dict.fromkeys(names, "old"))
-
-    def test_overwrite_leaves_no_release_pending_and_no_claim_unbound(self) -> None:
-        self.new_namespace("steps", item("PersistentVolumeClaim", "data", spec={
-            "accessModes": ["ReadWriteOnce"], "storageClassName": "", "resources": {"requests": {"storage": "1Gi"}}}))
-        release, claim = self.install("steps"), path_of("steps", "PersistentVolumeClaim/data")
-        self.api.patch(release[-1], {"metadata": {"labels": {"status": "pending-install"}}})
-        since = self.revision()
-        self.act("alice", "PATCH", release[-1], {"metadata": {"labels": {"status": "deployed"}}})
-        self.act("alice", "PATCH", claim, {"spec": {"volumeName": "disk"}})
-        self.uninstall("alice", release)
-        self.remove("alice", "steps", "PersistentVolumeClaim/data")
-        self.undo("--by=alice", f"--since={since}", "--overwrite")
-        self.assertEqual(self.api.get(release[-1])["metadata"]["labels"]["status"], "deployed")
-        self.assertEqual(self.api.get(claim)["spec"].get("volumeName"), "disk")
 
     def test_a_secret_without_its_key_holds_up_no_other_object(self) -> None:
         self.new_namespace("sealed", config("app"), item("Secret", "db"))
@@ -112,17 +63,6 @@ class Objects(SeveralUsersTest):
         self.run_while_archiving([*command, "--exclude=networkpolicy/n", "--", *flags], 0)
         self.assertEqual(self.values("closed"), {"app": "old"})
 
-    def test_a_binding_that_was_revoked_before_its_namespace_went_stays_deleted(self) -> None:
-        self.new_namespace("revoked", GUEST, config("app"))
-        before = self.revision()
-        self.edit("bob", "revoked", "app")
-        self.remove("alice", "revoked", "RoleBinding/guest")
-        self.remove("alice", None, "Namespace/revoked")
-        output = self.undo("namespace/revoked", f"--at={before}")
-        self.assertRegex(output, "leave .*RoleBinding/guest")
-        self.assertEqual(self.values("revoked"), {"app": "old"})
-        self.assertEqual(self.api.status(path_of("revoked", "RoleBinding/guest")), 404)
-
     def test_a_failed_undo_is_continued_with_a_time_for_its_age(self) -> None:
         held = config("held")
         held["metadata"]["finalizers"] = ["example.com/slow"]
@@ -141,7 +81,7 @@ class Objects(SeveralUsersTest):
         self.undo("namespace/again")
         self.remove("alice", "again", "RoleBinding/guest")
         self.edit("bob", "again", "app")
-        output = self.undo("namespace/again", "--overwrite")
+        output = self.undo("namespace/again", "--overwrite", status=1)
         for text in ("ConfigMap/app +changed later by tests as bob", "RoleBinding/guest +deleted later by tests as alice",
                      "nothing to restore"):
             self.assertRegex(output, text)
@@ -155,56 +95,25 @@ class Objects(SeveralUsersTest):
             self.edit(user, "edits", name)
         command = ("--by=alice", f"--since={since}", f"--until={self.revision()}")
         self.edit("alice", "edits", "late")
-        self.assertRegex(self.undo(*command), "(?s)ConfigMap/hers .*--overwrite.*nothing to restore")
+        self.assertRegex(self.undo(*command, status=1), "(?s)ConfigMap/hers .*--overwrite.*nothing to restore")
         self.assertRegex(self.undo(*command, "--overwrite"), "leave .*ConfigMap/both.*\n +data.a: changed later by tests as bob")
         self.assertEqual(self.values("edits"), {"hers": "old", "both": "bob", "late": "alice"})
         self.assertIn("alice", self.follow(self.undo("--by=alcie", f"--since={since}", status=1), "what has changed"))
 
     def test_a_change_without_an_author_is_counted(self) -> None:
-        self.new_namespace("unknown", config("hers"), config("whose"))
+        self.new_namespace("unknown", config("hers"), item("Secret", "sealed"))
+        whose = config("whose")
+        whose["metadata"]["namespace"] = "unknown"
+        put(self.cluster, "/registry/configmaps/unknown/whose", json.dumps(whose) + "\n")  # as kube-apiserver stores it
         since = self.revision()
         self.remove("alice", "unknown", "ConfigMap/hers")
-        self.cluster.etcdctl("del", "/registry/configmaps/unknown/whose")
+        for key in ("configmaps/unknown/whose", "secrets/unknown/sealed"):
+            self.cluster.etcdctl("del", f"/registry/{key}")
+        self.assertEqual([row["by"] is None for row in self.changes("-n", "unknown", f"--since={since}")], [False, True, False])
         output = self.undo("--by=alice", "-n", "unknown", f"--since={since}")
         self.assertEqual(self.values("unknown"), {"hers": "old"})
-        self.follow(output, "authors are unknown")
+        self.follow(output, "authors are unknown: 1")
         self.assertEqual(self.values("unknown"), {"hers": "old", "whose": "old"})
-
-    def test_of_several_lives_the_latest_returns(self) -> None:
-        since = self.revision()
-        for life in ("first", "second"):
-            self.new_namespace("lives", config("app", life), config(life))
-            self.remove("alice", None, "Namespace/lives")
-        self.assertNotIn("ConfigMap/first", self.undo("namespace/lives", "--dry-run"))
-        self.undo("--by=alice", f"--since={since}")
-        self.assertEqual(self.values("lives"), {"app": "second", "second": "old"})
-
-    def test_a_dependent_returns_as_it_was_before_its_own_deletion(self) -> None:
-        self.new_namespace("slow")
-        owner = config("owner")
-        owner["metadata"]["finalizers"] = ["example.com/slow"]
-        self.create("slow", config("child", owner=self.create("slow", owner)))
-        since = self.revision()
-        self.act("alice", "DELETE", path_of("slow", "ConfigMap/owner"))
-        self.assertIn("ConfigMap/child", self.undo("--by=alice", f"--since={since}", "--dry-run"))
-        for name in ("owner", "child"):
-            self.edit("bob", "slow", name)
-        self.api.patch(path_of("slow", "ConfigMap/owner"), {"metadata": {"finalizers": None}})
-        self.api.wait_gone(path_of("slow", "ConfigMap/child"))
-        self.undo("configmap/owner", "-n", "slow")
-        self.assertEqual(self.values("slow"), {"owner": "old", "child": "bob"})
-
-    def test_a_job_that_has_finished_since_stays_deleted(self) -> None:
-        self.new_namespace("jobs", config("app"),
-                           item("Job", "once", spec={"template": {"spec": {**POD, "restartPolicy": "Never"}}}))
-        before, time = self.revision(), "2026-05-01T09:00:00Z"
-        self.api.patch(path_of("jobs", "Job/once") + "/status", {"status": {
-            "succeeded": 1, "startTime": time, "completionTime": time,
-            "conditions": [{"type": each, "status": "True"} for each in ("SuccessCriteriaMet", "Complete")]}})
-        for name in ("ConfigMap/app", "Job/once"):
-            self.remove("alice", "jobs", name)
-        self.undo("namespace/jobs", f"--at={before}")
-        self.assertEqual((self.values("jobs"), self.api.status(path_of("jobs", "Job/once"))), ({"app": "old"}, 404))
 
     def test_only_and_exclude_narrow_the_plan(self) -> None:
         self.new_namespace("narrow", config("b"), config("c"), GUEST)
@@ -226,14 +135,6 @@ class Objects(SeveralUsersTest):
         self.remove("alice", None, "Namespace/both")
         self.follow(self.undo("namespace/both"), "had been deleted before")
         self.assertEqual({self.api.status(path) for path in release}, {200})
-
-    def test_a_namespace_that_someone_else_deleted_later_stays_deleted(self) -> None:
-        self.new_namespace("ended", config("app"))
-        since = self.revision()
-        self.remove("alice", "ended", "ConfigMap/app")
-        self.act("bob", "DELETE", path_of(None, "Namespace/ended"))
-        self.assertRegex(self.undo("--by=alice", f"--since={since}"),
-                         "(?s)Namespace/ended was deleted by tests as bob.*nothing to restore")
 
     def test_a_backup_restores_a_namespace(self) -> None:
         self.new_namespace("saved", config("app"))
