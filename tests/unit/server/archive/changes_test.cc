@@ -19,6 +19,7 @@
 #include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/replayed_changes.h"
 #include "server/replica/author.h"
+#include "tests/unit/base/rounds.h"
 #include "tests/unit/server/archive/memory_bucket.h"
 
 namespace pintle::server::archive {
@@ -241,10 +242,11 @@ TEST_P(ChangesTest, EqualAReplayWhateverHappensToTheIndexes) {
   }
   CompareWithReplay();
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, ChangesTest, testing::Range(0, 12));
+INSTANTIATE_TEST_SUITE_P(Seeds, ChangesTest, testing::Range(0, base::Rounds(12)));
 
 TEST_F(ChangesTest, CostFewDownloadsDespiteRestarts) {
   options_.file_bytes = 1000;
+  options_.look_interval = absl::Hours(1);  // each look lists up to 900 files
   for (int i = 0; i < 200; ++i) Apply({{absl::StrCat("old", i), std::string(1000, 'v')}});
   Begin();
   std::vector<ArchivedMember::Write> deletions = {{"old7"}};
@@ -356,6 +358,7 @@ TEST_F(ChangesTest, ComeFromTheIndexedSegmentWhenACopyOfTheClusterWroteAnother) 
 
 TEST_F(ChangesTest, OfAMistypedNameAreNotSoughtInOldSegmentsWithoutAnIndex) {
   options_.base_interval = absl::Minutes(10);
+  options_.look_interval = absl::Hours(1);  // each look lists up to 900 files
   Begin();
   Archive({{"old", "v"}});
   Heartbeats(200);

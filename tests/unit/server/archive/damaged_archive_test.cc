@@ -59,6 +59,7 @@ TEST(DamagedArchive, RestoresExactlyTheStatesWhoseBytesExist) {
   for (int seed = 0; seed < base::Rounds(40) && !HasFailure(); ++seed) {
     ModelArchive archive(seed);
     archive.threads = seed == 0 ? 4 : 0;
+    archive.keeps_catalog = true;
     const std::set<int64_t> restorable = WriteDamagedFiles(archive);
     const auto expected = [&](int64_t revision) {
       return restorable.contains(revision) ? revision : 0;
@@ -386,6 +387,7 @@ TEST(StateAtAPoint, HasTheUsersAndLeasesOfThatPoint) {
       archive.Segment(after + 1, last,
                       {.changes = {&changes[5 * (after - 1)], changes.data() + 5 * (last - 1)}});
     }
+    archive.keeps_catalog = true;
     const auto expect_state = [&](const When& when, int64_t revision) {
       ASSERT_TRUE(archive.Restore(when).ok());
       EXPECT_THAT(archive.replayed.live_leases, testing::ElementsAre(kv::LeaseId(revision)));
@@ -639,6 +641,7 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
       archive.Segment(first, last);
       for (int64_t each = first; each <= last && archive.lag == 0; ++each) dated.insert(each);
     }
+    archive.keeps_catalog = true;
     for (const int64_t revision : dated) {
       if (revision == ModelArchive::kLast) continue;
       // Without an exact time, the next revision may be older than that.

@@ -76,6 +76,7 @@ TEST(LostChanges, GiveTheRolesOfTheMomentOrADoubt) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     ModelArchive archive(seed);
     const ChangingRole role(archive, /*is_format1=*/seed % 4 == 0);
+    archive.keeps_catalog = true;
     for (int64_t revision = 2; revision <= ChangingRole::kEnd; ++revision, ++states) {
       SCOPED_TRACE(absl::StrCat("seed ", seed, ", revision ", revision));
       ASSERT_EQ(archive.Outcome({revision}), absl::StrCat(revision));

@@ -109,8 +109,9 @@ class ModelArchive {
 
   // Returns the revision. A state that is not the model's fails the test.
   absl::StatusOr<int64_t> Restore(const When& when = {}, const std::string& choice = "") {
-    PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, choice));
-    PINTLE_ASSIGN_OR_RETURN(const Moment moment, catalog.Find(when));
+    if (!keeps_catalog || !catalog_.ok()) catalog_ = Catalog::Open(files, choice);
+    PINTLE_RETURN_IF_ERROR(catalog_.status());
+    PINTLE_ASSIGN_OR_RETURN(const Moment moment, catalog_->Find(when));
     State state;
     const auto visit = [&](const Change& change) {
       state[std::string(change.pair.key)] = change.pair.value;
@@ -136,6 +137,8 @@ class ModelArchive {
   bool loses_changes = false;
   int64_t lag = 0;  // revisions by which their writer was catching up
 
+  // Listing takes most of a restore's time. A test whose files no longer change needs it once.
+  bool keeps_catalog = false;
   size_t threads = 0;
   std::vector<State> states;
   Replayed replayed;
@@ -176,6 +179,7 @@ class ModelArchive {
     return path;
   }
 
+  absl::StatusOr<Catalog> catalog_;
   std::mt19937_64 random_;
   std::map<int64_t, Record> records_;
   uint64_t writers_ = 0;
