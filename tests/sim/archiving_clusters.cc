@@ -140,7 +140,11 @@ void ArchivingClusters::Step(SimMember& machine, const Capture& capture) {
 void ArchivingClusters::CheckJournal(const SimMember& machine,
                                      const server::replica::HeldStore& store) {
   const History& history = cluster_of_.at(machine.place())->history;
-  const int64_t after = std::max<int64_t>(store.compacted, 1);
+  // A new cluster may accept a write before its first epoch. That has no time, and is in every
+  // base.
+  const server::replica::EpochChain chain = machine.member().epochs();
+  const server::replica::Epoch* const first = chain.Find(1);
+  const int64_t after = std::max(store.compacted, first == nullptr ? 1 : first->start.revision);
   if (after >= store.revision) return;
   const auto journal = server::replica::ReadJournal(*store.content, after, store.revision, Now());
   const absl::Status found = journal.ok() ? CheckTimesAndAuthors(history, after, store.revision,

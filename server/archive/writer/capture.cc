@@ -22,8 +22,8 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
                   .status = member.status()};
   capture.origin.level = {member.feature_level(), member.downgrade_target()};
   capture.origin.epochs = member.epochs();
-  // Data of an earlier release gets its first epoch from its first leader. Until then no client can
-  // write, and the feed holds whatever a replayed compaction removes, so waiting loses nothing.
+  // A store gets its first epoch from its first leader. Waiting for that loses no write, because
+  // the store keeps the records, and the feed holds those that a compaction removes meanwhile.
   if (capture.origin.epochs.empty()) return std::nullopt;
   std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
   for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
