@@ -64,7 +64,11 @@ class FeatureLevelTest(ArchiveTest):
     def at_level_5(self) -> EtcdCluster:
         cluster = kept.KeptCluster(self.unpack(), 3, extra=("--corrupt-check-time=1s",))
         self.addCleanup(cluster.stop)
+        for i, process in enumerate(cluster.members):  # the commands connect to the URLs that the members advertise
+            process.arguments = [f"--advertise-client-urls={cluster.client_url(i)}"
+                                 if each.startswith("--advertise-client-urls") else each for each in process.arguments]
         switch(cluster, previous())
+        wait_for("the new URLs", lambda: ".invalid" not in json.dumps(cluster.gateway().must("cluster/member/list")))
         wait_state(cluster, "rising", 5)
         put(cluster, "key", "old")
         return cluster
