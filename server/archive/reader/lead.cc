@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/advice.h"
+#include "base/shell_word.h"
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/archived_users.h"
@@ -43,6 +45,26 @@ std::optional<replica::WriteCount> WritesAhead(const SourceCluster& series, int6
   return replica::WriteCount{WritesAfter(relation, series.epochs.UntilRevision(revision))};
 }
 
+// The revisions prove nothing, since two histories use the same ones. But they are all that a
+// person has to go by.
+absl::Status Incomparable(const std::string& name, const std::vector<Series>& leaves,
+                          const Survivor& survivor) {
+  int64_t end = 0;
+  for (const Series& leaf : leaves) {
+    if (!leaf.bases.empty()) end = std::max(end, leaf.newest().last);
+  }
+  const int64_t own = survivor.timeline.last_revision;
+  return base::WithAdvice(
+      absl::FailedPreconditionError(
+          absl::StrCat(survivor.epochs.empty() ? "the member's data" : "the series " + name,
+                       " is from before feature level 6, and cannot be compared")),
+      absl::StrCat("The series ends at revision ", end, ", and the member has revision ", own, ". ",
+                   end <= own ? "Unless a disk was rolled back, the member has all of its writes."
+                              : absl::StrCat("To keep the later writes, run `pintle snapshot "
+                                             "restore --series ",
+                                             base::ShellWord(name), " --at ", end, "` instead.")));
+}
+
 // Only a directory that may concern the survivor is listed whole.
 absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const std::string& name,
                                                const Survivor& survivor) {
@@ -59,9 +81,7 @@ absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const 
   // Only epochs can compare two histories. Without them, the survivor may lack any of these writes.
   const auto has_epochs = [](const Series& leaf) { return !leaf.epochs().empty(); };
   if (survivor.epochs.empty() || std::ranges::none_of(leaves, has_epochs)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(survivor.epochs.empty() ? "the member's data" : "the series " + name,
-                     " is from before feature level 6, and cannot be compared"));
+    return Incomparable(name, leaves, survivor);
   }
   std::erase_if(leaves, [&](const Series& leaf) {
     return leaf.bases.empty() || !WritesAhead(*leaf.origin, leaf.newest().last, survivor);

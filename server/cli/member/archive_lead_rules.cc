@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/advice.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -32,13 +33,17 @@ std::optional<ArchiveLead> DiagnoseForks(const archive::Lead& lead, const std::s
 std::optional<ArchiveLead> DescribeArchiveLead(const absl::StatusOr<archive::Lead>& lead,
                                                const std::string& name, bool has_supervisor) {
   if (!lead.ok()) {
+    const std::string advice = base::AdviceOf(lead.status());
     return ArchiveLead{
         ArchiveLead::Kind::kUnread,
-        health::Warning(health::kinds::kArchiveUnchecked,
-                        absl::StrCat("the archive was not checked (", lead.status().message(),
-                                     "), so it may have writes that ", name, " lacks"),
-                        "Mount it, or make it readable from this machine. `pintle archive list` "
-                        "shows where it ends.")};
+        health::Warning(
+            health::kinds::kArchiveUnchecked,
+            absl::StrCat("the archive was not checked (", lead.status().message(),
+                         "), so it may have writes that ", name, " lacks"),
+            !advice.empty()
+                ? advice
+                : "Mount it, or make it readable from this machine. `pintle archive list` "
+                  "shows where it ends.")};
   }
   const std::string missing = MissingFileAdvice(*lead);
   if (lead->count.writes == 0 && !lead->has_later_users) {
