@@ -91,7 +91,13 @@ absl::Status CheckReleasesAllowJoin(const Survey& survey, const MemberReport* ol
                                  ", to which a member of this release cannot connect"),
                     "Upgrade the cluster to 1.3.0 or later first.");
   }
-  return absl::OkStatus();
+  // The new member would raise the level, and so end a rollback window or a hold. Level 0 is that
+  // of a migration or a restore, which rises by itself.
+  const uint32_t level = survey.list.feature_level;
+  if (level == 0 || level >= replica::kLowestFeatureLevel) return absl::OkStatus();
+  return Obstacle(absl::StrCat("the cluster is still at feature level ", level,
+                               ", which a member of this release would raise at once"),
+                  "Run `pintle upgrade finish` first, or add this member with release 1.3.0.");
 }
 
 // Members that will promote themselves count as voters already.
