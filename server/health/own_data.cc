@@ -108,7 +108,6 @@ OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& 
 }
 
 replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own) {
-  if (own.epochs.empty()) return {.is_exact = false};
   return WritesOnlyIn(own.epochs, successor.epochs);
 }
 
@@ -135,7 +134,10 @@ replica::EpochChain BeforeRestoreOf(const Successor& successor, const replica::E
 // The count of writes is not enough, because users, roles and leases take no revision. A member
 // that runs may still take writes, and a backup may have lost values of the history that it names.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
-  const bool is_within = Compare(own.epochs, successor.epochs).is_within();
+  const replica::Relation relation = Compare(own.epochs, successor.epochs);
+  // Without a common epoch the writes cannot be counted, and none of them is known to be shared.
+  if (!own.epochs.empty() && relation.common_epoch == 0 && own.revision > 1) return true;
+  const bool is_within = relation.is_within();
   const bool is_contained = is_within && own.is_final && successor.is_running;
   return WritesLackedBy(successor, own).writes > 0 || !(own.is_unused || is_contained);
 }

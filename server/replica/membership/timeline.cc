@@ -140,17 +140,15 @@ raft::Term RaisedTerm(raft::Term term, absl::Time now) {
 }
 
 std::string WriteCount::Text() const {
-  return absl::StrCat(is_exact || writes == 0 ? "" : "up to ", writes,
-                      writes == 1 ? " write" : " writes");
+  if (!is_exact && writes == 0) return "an unknown number of writes";
+  return absl::StrCat(is_exact ? "" : "up to ", writes, writes == 1 ? " write" : " writes");
 }
 
 WriteCount WritesOnlyIn(const EpochChain& own, const EpochChain& other) {
-  PINTLE_CHECK(!own.empty(), "only epochs can count writes");
+  if (own.empty() || other.empty()) return {.is_exact = false};
   const Relation relation = Compare(own, other);
-  const int64_t writes = WritesAfter(relation, own);
-  if (relation.common_epoch != 0) return {writes};
-  const int64_t earlier = std::max<int64_t>(own.epochs.front().parent_end.revision - 1, 0);
-  return {writes + earlier, /*is_exact=*/false};
+  if (relation.common_epoch == 0) return {.is_exact = false};
+  return {WritesAfter(relation, own)};
 }
 
 std::string UtcText(absl::Time time) {

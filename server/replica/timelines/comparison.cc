@@ -73,8 +73,7 @@ bool AreIncomparable(const TimelineStatus& a, const TimelineStatus& b) {
 }
 
 WriteCount WritesOnlyIn(const TimelineStatus& side, const TimelineStatus& other) {
-  if (!side.epochs.chain.empty()) return WritesOnlyIn(side.epochs.chain, other.epochs.chain);
-  return {std::max<int64_t>(side.revision - 1, 0), /*is_exact=*/false};
+  return WritesOnlyIn(side.epochs.chain, other.epochs.chain);
 }
 
 bool AreRelated(const TimelineStatus& a, const TimelineStatus& b) {

@@ -118,7 +118,7 @@ void CheckPair(const ModelCopy& a, const ModelCopy& b) {
     ASSERT_EQ(relation.common_epoch, 0U);
     ASSERT_EQ(relation.common.revision, 0);
     ASSERT_FALSE(count.is_exact);
-    ASSERT_GE(count.writes, WritesFrom(a, shared));
+    ASSERT_EQ(count.writes, 0);
     return;
   }
   ASSERT_EQ(relation.common_epoch, last.epoch_number);

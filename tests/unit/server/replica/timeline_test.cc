@@ -85,10 +85,10 @@ TEST(AreIncomparable, HoldsWithoutEpochsAlthoughNoForkIsShown) {
   }
 }
 
-TEST(WritesOnlyIn, TakesNoWriteForSharedWithoutEpochs) {
+TEST(WritesOnlyIn, TakesNoRevisionForACountWithoutEpochs) {
   const TimelineStatus with_epochs = WithEpochs({{11, 1, 1}}, {9, 6});
-  EXPECT_EQ(WritesOnlyIn(Original(), with_epochs).Text(), "up to 149 writes");
-  EXPECT_EQ(WritesOnlyIn(with_epochs, Original()).Text(), "up to 5 writes");
+  EXPECT_EQ(WritesOnlyIn(Original(), with_epochs).Text(), "an unknown number of writes");
+  EXPECT_EQ(WritesOnlyIn(with_epochs, Original()).Text(), "an unknown number of writes");
 }
 
 TEST(QuorumRecord, KeepsARunThroughAPauseOrAPeerButNotThroughAnOutage) {
