@@ -86,7 +86,8 @@ absl::StatusOr<const replica::Member*> StoppedMember::Replay(Extent extent) {
   options.store.value_cache_bytes = size_t{1} << 20;
   PINTLE_ASSIGN_OR_RETURN(replayed_->member,
                           replica::Member::Open(std::move(options), replayed_->environment()));
-  // Without ticks it proposes nothing. A sole voter elects itself, which commits its whole log.
+  // Without ticks it changes no key. A sole voter elects itself, which commits its whole log, and
+  // raises old data to feature level 6 in memory.
   replica::Member& member = *replayed_->member;
   for (bool more = true; more;) {
     const uint64_t applied = member.status().applied_index;

@@ -22,7 +22,9 @@ struct TwoTimelines {
   const TimelineStatus& older;
   const TimelineStatus& newer;
   const Circumstances& known;
-  // Only a member of the older timeline can see these two, and its refusal tells the newer one.
+  // Only a member of the older timeline can see these two, and its refusal tells the newer one. By
+  // its own view, a copy would fall under row 1. It does not stop, because a member that dials
+  // judges only a refusal that tells it to yield, and the older side sends none to a copy.
   bool newer_is_copy = false;
   bool newer_is_elsewhere = false;
 };

@@ -58,6 +58,28 @@ void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logge
     committed_ = {logged.term, commit};
   Summarize(node);
   min_read_index_ = committed_.index;
+  has_unchecked_data_ = log_.epochs.chain.empty() && committed_ != raft::EntryId{} && !IsMereCopy();
+}
+
+// A migration that has not finished serves clients only once its feature level has been set.
+bool HistoryGuard::IsMereCopy() const {
+  return deps_.cluster.timeline()->is_pending() ||
+         (deps_.cluster.taking_over() && deps_.cluster.list()->feature_level == 0);
+}
+
+// Data from before feature level 6 has no epochs, so Raft appends to it once one term and index
+// match. If the others' disks were rolled back and they used that term again, the member then has
+// their epochs on top of other writes. Only the stores' content can show that, so it is compared at
+// once instead of hours later. A store that differs from the majority is set aside and replaced.
+void HistoryGuard::CheckOldData(const raft::RawNode& node) {
+  if (!has_unchecked_data_ || log_.epochs.chain.empty() ||
+      node.soft_state().leader == raft::kNoMember)
+    return;
+  has_unchecked_data_ = false;
+  if (deps_.cluster.voters().size() == 1) return;
+  deps_.proposer.ProposeInternal(
+      RequestKind::kHashCheck, "",
+      [this](const absl::StatusOr<Applied>& applied) { has_unchecked_data_ = !applied.ok(); });
 }
 
 void HistoryGuard::NoteCommit(const raft::RawNode& node) {
@@ -79,6 +101,7 @@ void HistoryGuard::Tick(const raft::RawNode& node) {
       std::max(node.persisted_index(), raft::Index(deps_.store.durable_sequence().value()));
   log_.has_unsaved_commits = saved < std::exchange(commit_at_last_tick_, node.commit_index());
   Summarize(node);
+  CheckOldData(node);
   const absl::Time now = deps_.clock.Now();
   const raft::MemberId leader = node.soft_state().leader;
   if (leader == raft::kNoMember) min_read_index_ = committed_.index;
@@ -212,9 +235,7 @@ bool HistoryGuard::SnapshotMayLoseWrites(const TimelineStatus& leader) const {
   const TimelineStatus own = deps_.timelines.timeline_status();
   // A member that was just restored or migrated has no epochs, but also no writes of its own. Its
   // data is that of the backup, or of etcd's directory, and the snapshot replaces neither.
-  const bool is_mere_copy =
-      own.epochs.chain.empty() && (own.timeline.is_pending() || deps_.cluster.taking_over());
-  return !is_mere_copy && AreIncomparable(own, leader);
+  return !(own.epochs.chain.empty() && IsMereCopy()) && AreIncomparable(own, leader);
 }
 
 void HistoryGuard::Accept(const raft::Message& chunk) {

@@ -35,6 +35,7 @@ class HistoryGuard {
     LoopMailbox& loop_mailbox;
     SnapshotMailbox& snapshot_mailbox;
     TimelineKeeper& timelines;
+    Proposer& proposer;
   };
   explicit HistoryGuard(const Dependencies& dependencies) : deps_(dependencies) {}
 
@@ -60,6 +61,9 @@ class HistoryGuard {
 
   void NoteCommit(const raft::RawNode& node);
   void Summarize(const raft::RawNode& node);
+  void CheckOldData(const raft::RawNode& node);
+  // Without epochs, the store holds only what a backup or etcd's directory still has.
+  bool IsMereCopy() const;
   // False: the leader is asked for a snapshot instead.
   bool MayFollow(const raft::Message& message, const raft::RawNode& node);
   // No log can hold both that entry and what this member has committed.
@@ -87,6 +91,7 @@ class HistoryGuard {
   std::optional<uint64_t> checked_transfer_;
   absl::Time next_exchange_ = absl::InfinitePast();
   std::atomic<bool> in_dispute_ = false;
+  std::atomic<bool> has_unchecked_data_ = false;  // from before its first epoch
 };
 
 }  // namespace pintle::server::replica

@@ -115,7 +115,7 @@ std::optional<HelloRefused> PeerDispatcher::OnTimelineStatus(
     const pintlepb::TimelineStatus& timeline_status) {
   TimelineStatus other;
   if (!FromProto(timeline_status, other))
-    return HelloRefused{.text = "the hello has no valid standing"};
+    return HelloRefused{.text = "the hello has no valid timeline status"};
   return deps_.timelines.Review(other);
 }
 

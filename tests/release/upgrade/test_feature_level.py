@@ -4,6 +4,7 @@ That release keeps the data of 1.2.0 at level 5, so it stands in for a cluster w
 
 import json
 import os
+import re
 import shutil
 import subprocess
 from typing import Any
@@ -61,8 +62,8 @@ class FeatureLevelTest(ArchiveTest):
         shutil.unpack_archive(OLD_DATA, folder)
         return folder
 
-    def at_level_5(self) -> EtcdCluster:
-        cluster = kept.KeptCluster(self.unpack(), 3, extra=("--corrupt-check-time=1s",))
+    def at_level_5(self, extra: tuple[str, ...] = ("--corrupt-check-time=1s",)) -> EtcdCluster:
+        cluster = kept.KeptCluster(self.unpack(), 3, extra=extra)
         self.addCleanup(cluster.stop)
         for i, process in enumerate(cluster.members):  # the commands connect to the URLs that the members advertise
             process.arguments = [f"--advertise-client-urls={cluster.client_url(i)}"
@@ -106,6 +107,9 @@ class FeatureLevelTest(ArchiveTest):
         done = command(cluster, "upgrade", "check", "--skip-workloads", check=False)
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, "rejected: the cluster is still at feature level 5.*\n.*`pintle upgrade finish`")
+        newcomer = Member(self.folder, "newcomer")
+        done = pintle("member", "add", "--dry-run", f"--endpoints={cluster.client_url(0)}", "--", *newcomer.command()[1:], check=False)
+        self.assertIn("still at feature level 5", done.stderr)
         command(cluster, "upgrade", "finish")
         self.assertFalse(is_held(cluster))
         command(cluster, "upgrade", "check", "--skip-workloads")
@@ -146,6 +150,36 @@ class FeatureLevelTest(ArchiveTest):
         self.assertEqual(upgrade_of(cluster)["featureLevel"], 6)
         self.assertEqual(len(cluster.gateway().must("cluster/member/list")["members"]), 1)
         self.assertEqual(cluster.gateway().get("key"), b"old")
+
+    def test_a_recovery_names_both_revisions_if_the_archive_cannot_be_compared(self) -> None:
+        cluster = self.at_level_5((f"--archive={self.archive}",))
+        revision = put(cluster, "key", "new")
+        wait_for("the archive", lambda: any(f"-{revision:014}-" in file.name for file in self.archive.rglob("*")))
+        cluster.stop()
+        done = command(cluster, "member", "recover", "--dry-run", check=False)
+        self.assertIn(f"The series ends at revision {revision}, and the member has revision", done.stdout + done.stderr)
+
+    def test_old_data_with_another_history_does_not_stay_in_the_cluster(self) -> None:
+        cluster = self.at_level_5(())
+        cluster.stop()
+        for i in (1, 2):
+            shutil.copytree(cluster.data_dir(i), cluster.data_dir(i) + ".before")
+        for members, key, count in (((0, 1), "lost", 10), ((1, 2), "kept", 20)):
+            switch(cluster, previous(), *members)
+            for _ in range(count):
+                cluster.gateway(1).put(key, "1")
+            self.assertEqual(cluster.gateway(members[0]).get(key), b"1")
+            for i in members:
+                cluster.kill(i)
+            for i in (1, 2) if key == "lost" else ():
+                shutil.rmtree(cluster.data_dir(i))
+                os.rename(cluster.data_dir(i) + ".before", cluster.data_dir(i))
+        switch(cluster, BINARY, 1, 2)
+        cluster.members[0].arguments[0] = BINARY
+        cluster.start_member(0)
+        # Which of the two happens depends on whether the others have used the same term again.
+        wait_for("m1 to notice", lambda: re.search("does not match the other members|conflicts with|histories met", cluster.members[0].log()))
+        self.assertIsNone(cluster.gateway(1).get("lost"))
 
     def test_restores_keep_the_hold(self) -> None:
         self.cluster = cluster = self.new_cluster(1, (f"--archive={self.archive}",))
