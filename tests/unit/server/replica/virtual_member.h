@@ -61,9 +61,12 @@ class Outbox final : public PeerTransport {
     if (request.has_status() || request.has_check_notice()) reports_.push_back({to, request});
     if (request.has_clock()) ++clock_requests;
     if (!request.has_timeline_status()) return done(nullptr);
-    // A snapshot waits for the exchange of statuses. This peer has no timeline yet.
+    // A snapshot waits for the exchange of statuses. This peer has no timeline yet, and claims the
+    // asker's epochs, without which the asker would set its data aside before every snapshot.
     pintlepb::PeerResponse response;
     response.mutable_timeline_status()->set_member(to.value());
+    if (request.timeline_status().has_epochs())
+      *response.mutable_timeline_status()->mutable_epochs() = request.timeline_status().epochs();
     done(&response);
   }
   Stats stats() const override { return {}; }
