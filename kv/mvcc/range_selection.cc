@@ -86,14 +86,14 @@ bool RangeSelection::AddKey(const KeyEntry& entry, int64_t revision) {
 }
 
 // The walk goes one key beyond a full response, since only that key shows that there are more.
-bool RangeSelection::AddInKeyOrder(const RangeRow& row) {
+inline bool RangeSelection::AddInKeyOrder(const RangeRow& row) {
   more_ = rows_.size() == limit_ || visited_bytes_ >= request_.max_bytes;
   if (!more_) rows_.push_back(row);
   visited_bytes_ += row.record_bytes;
   return !more_;
 }
 
-bool RangeSelection::AddCandidate(RangeRow row) {
+inline bool RangeSelection::AddCandidate(RangeRow row) {
   if (!FilterByIndex(row)) return true;
   rows_.push_back(row);
   if (rows_.size() <= limit_) return true;
@@ -111,7 +111,7 @@ bool RangeSelection::AddCandidate(RangeRow row) {
   return true;
 }
 
-bool RangeSelection::FilterByIndex(RangeRow& row) {
+inline bool RangeSelection::FilterByIndex(RangeRow& row) {
   if (!WithinFilter(row.revision.main, request_.min_mod_revision, request_.max_mod_revision))
     return false;
   const SortTarget target = request_.sort_target;
@@ -126,8 +126,8 @@ bool RangeSelection::FilterByIndex(RangeRow& row) {
   return true;
 }
 
-bool RangeSelection::FilterByNumbers(RangeRow& row, int64_t create_revision,
-                                     int64_t version) const {
+inline bool RangeSelection::FilterByNumbers(RangeRow& row, int64_t create_revision,
+                                            int64_t version) const {
   if (request_.sort_target == SortTarget::kCreate) row.sort_number = create_revision;
   if (request_.sort_target == SortTarget::kVersion) row.sort_number = version;
   return WithinFilter(create_revision, request_.min_create_revision, request_.max_create_revision);

@@ -18,7 +18,8 @@ struct ValueSort::Loaded {
   std::string_view value;
 };
 
-bool ValueSort::Precedes(const Loaded& a, const Loaded& b) const {
+// It is inline because a call would cost as much as comparing two short values.
+inline bool ValueSort::Precedes(const Loaded& a, const Loaded& b) const {
   const int order = a.value.compare(b.value);
   if (order == 0) return a.place < b.place;
   return options_.descends ? order > 0 : order < 0;
