@@ -46,7 +46,8 @@ def main(build):
     units = [unit for line in Path(build, "units.txt").read_text().splitlines()
              if (unit := [path for path in line.split() if path in files])]
     units += [[path] for path in sorted(files.difference(*units))]
-    flags = {entry["file"]: entry["command"].count(" -") for entry in json.loads(Path(build, "compile_commands.json").read_text())}
+    commands = json.loads(Path(build, "compile_commands.json").read_text())
+    flags = {entry["file"]: entry["command"].count(" -") for entry in commands}
     for batch in batches_of(units, lambda path: Path(path).read_text()):
         # The first file's compile command serves the whole batch, so it must be the one with the most dependencies.
         batch.sort(key=lambda unit: -flags.get(str(Path(unit[0]).resolve()), 0))

@@ -290,7 +290,7 @@ class Restores(ChartTest):
         self.assertEqual(len(self.members()), 3)
 
     def test_only_a_cluster_without_any_data_restores_itself(self):
-        timers.shorten(self.addCleanup, {"archive.look": 4})  # an automatic restore first watches the archive for longer than this
+        timers.shorten(self.addCleanup, {"archive.look": 4})  # an automatic restore first watches the archive for longer
         release, values = self.release, {**self.values, "restore": {"automatic": True}}
         self.archive.write_text("this cannot be listed")
         release.apply(**values)
