@@ -8,7 +8,7 @@ set(pintle_test_seconds
   client_test=75 e2e_full_store=75 e2e_faults_network=70 e2e_node_connections=70 e2e_faults_snapshots=65 e2e_health=65
   model_test=65 e2e_archive_s3=65 e2e_top=65 sim_seeds_from_1=60 net_tests=60 e2e_take_over=60 e2e_command_table=55
   upgrade_data=55 e2e_operations=55 oracle_quick=55 e2e_archive_times=55 e2e_undo_commands=55 e2e_setting_pairs=55
-  e2e_archive_recovery=55 watch_test=50 e2e_record_repair=50 e2e_faults_process=50 kv_test=50 undo_test=45
+  e2e_archive_recovery=55 watch_test=50 e2e_record_repair=50 e2e_faults_process=50 kv_test=50 undo_model_test=45
   e2e_undo_upstream=45 e2e_key_rotation=40 e2e_epochs=40 e2e_foreign_store=40 sim_scripts_test=40 e2e_faults_behind=40
   kube_authorization_test=40 e2e_undo=40 e2e_hostile=35 tidy=35 lint_python=35 storage_test=30 e2e_remote_status=30
   e2e_read_path=30 e2e_kubectl_files=30 e2e_fleet=30 e2e_request_log=30 e2e_upstream_controllers=30 e2e_many_leases=30

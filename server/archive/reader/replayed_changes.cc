@@ -4,13 +4,17 @@
 #include <string>
 
 #include "base/status_macros.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::archive {
 
 absl::StatusOr<Extent> ReplayedChanges::ReadChanges(const ChangeQuery& query,
                                                     const VisitChange& visit) const {
   return replay_(query.through, [&](const Change& change) {
-    const bool is_wanted = change.id.revision.main > query.after && query.keys(change.pair.key);
+    if (change.id.revision.main <= query.after) return absl::OkStatus();
+    const bool is_wanted = query.keys(change.pair.key) ||
+                           (!query.command.empty() &&
+                            CommandIdOf(replica::DecodeAuthor(change.author)) == query.command);
     return is_wanted ? visit(change) : absl::OkStatus();
   });
 }

@@ -45,15 +45,22 @@ absl::Status CompareClusters(const Past& past, const ObjectKeys& keys, const Obj
   PINTLE_RETURN_IF_ERROR(live.status());
   const std::string key = keys.KeyOf({kNamespaceResource, "", "kube-system"});
   PINTLE_ASSIGN_OR_RETURN(const int64_t newest, past.RevisionAt({}));
-  PINTLE_ASSIGN_OR_RETURN(
-      const archive::Values stored,
-      selector.moment
-          ? past.ValuesAt(*selector.moment, [&](std::string_view each) { return each == key; })
-          : past.changes().ValuesOf(newest, {key}));
-  const nlohmann::json then = stored.empty()
-                                  ? nlohmann::json()
-                                  : LifeVersion::Of(stored.begin()->second, &decoder)->outline();
-  if (At(then, "metadata.uid") == At(*live, "metadata.uid")) return absl::OkStatus();
+  const auto is_live = [&](const archive::Values& stored) {
+    const nlohmann::json then = stored.empty()
+                                    ? nlohmann::json()
+                                    : LifeVersion::Of(stored.begin()->second, &decoder)->outline();
+    return At(then, "metadata.uid") == At(*live, "metadata.uid");
+  };
+  const auto is_key = [&](std::string_view each) { return each == key; };
+  PINTLE_ASSIGN_OR_RETURN(const archive::Values stored,
+                          selector.moment ? past.ValuesAt(*selector.moment, is_key)
+                                          : past.changes().ValuesOf(newest, {key}));
+  if (is_live(stored)) return absl::OkStatus();
+  // After `etcdctl del --prefix /registry/`, the API server creates kube-system again. The past has
+  // recorded that, so it is still this cluster's.
+  if (selector.moment &&
+      is_live(past.changes().ValuesOf(newest, {key}).value_or(archive::Values())))
+    return absl::OkStatus();
   selector.doubt = "the objects come from another cluster than the one that is reached";
   if (selector.moment) selector.has_later_changes = false;  // a copy takes the whole state
   return absl::OkStatus();

@@ -313,8 +313,9 @@ class VersionChooser {
     if (life.key == scope_.named_key && life.edits.empty()) return choice;
     const bool is_member = !has_window_ && IsInScope(life) && !first.creation;
     // After a deletion, only --prefix with --overwrite also takes the state of the survivors.
-    const bool takes_state =
-        !scope_.selector.deleter || (scope_.named_key.empty() && request_.overwrites);
+    // Without the later changes, nothing tells the survivors from the deleted, so all count.
+    const bool takes_state = !scope_.selector.deleter || !scope_.selector.has_later_changes ||
+                             (scope_.named_key.empty() && request_.overwrites);
     const bool has_edits = HasEditsToReverse(life) && takes_state;
     if (const auto& deletion = cascade_.Origin(is_member ? first : life).deletion) {
       if (life.last->is_skipped || lost_.contains(&life) || (!is_member && !has_edits)) return {};

@@ -171,8 +171,9 @@ class UndoScopeReader {
              std::ranges::any_of(selection_.targets, &Target::may_be_cluster_scoped)));
   }
 
-  // The keys that the selection has written, and the objects that were deleted after that.
-  absl::StatusOr<archive::KeySet> FindKeysOfWindow() {
+  // The keys that the selection has written, and the objects that were deleted after that. The
+  // other objects that were edited after that go to `edited`.
+  absl::StatusOr<archive::KeySet> FindKeysOfWindow(archive::KeySet& edited) {
     archive::KeySet keys;
     std::set<std::string> prefixes;
     UnknownAuthors unknown(selection_.keys, decoder_);
@@ -197,6 +198,8 @@ class UndoScopeReader {
         if (is_selected && (is_object || scope_.left_out.empty())) scope_.left_out.emplace(key);
       } else if (is_selected || (is_object && change.id.tombstone && !keys.empty())) {
         keys.emplace(key);  // any deleted object may turn out to be a dependent
+      } else if (is_object && change.pair.version > 1 && !keys.empty()) {
+        edited.emplace(key);
       }
       return absl::OkStatus();
     };
@@ -212,11 +215,14 @@ class UndoScopeReader {
   }
 
   absl::Status ReadWindow() {
-    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, FindKeysOfWindow());
+    archive::KeySet edited;
+    PINTLE_ASSIGN_OR_RETURN(archive::KeySet keys, FindKeysOfWindow(edited));
     PINTLE_RETURN_IF_ERROR(lives_.Follow(std::move(keys)));
-    // Controllers may not have reached all dependents by the window's end.
-    if (decoder_ != nullptr)
+    if (decoder_ != nullptr) {
+      PINTLE_RETURN_IF_ERROR(FollowOrphans(std::move(edited)));
+      // Controllers may not have reached all dependents by the window's end.
       return FollowDependents(&Life::deletion, std::min(selector_.until, newest_));
+    }
     for (const auto& [key, lives] : lives_.by_key()) {
       const absl::Status is_plain =
           CheckIsPlain(key, Str(lives.front().first->object.Unpack(), "value"));
@@ -224,6 +230,34 @@ class UndoScopeReader {
       if (!is_plain.ok()) scope_.left_out.insert(key);
     }
     return absl::OkStatus();
+  }
+
+  // The garbage collector removes the reference to a deleted owner from a dependent that stays, so
+  // by the window's end nothing links the two. This follows those of `edited` that had such an
+  // owner when the deletions began, or did not exist yet.
+  absl::Status FollowOrphans(archive::KeySet edited) {
+    std::set<std::string, std::less<>> deleted;  // UIDs
+    int64_t first_deletion = INT64_MAX;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      edited.erase(key);
+      for (const Life& life : lives) {
+        if (!life.deletion) continue;
+        deleted.emplace(Str(life.last->outline(), "metadata.uid"));
+        first_deletion = std::min(first_deletion, life.deletion->revision);
+      }
+    }
+    if (first_deletion > selector_.until || deleted.empty()) return absl::OkStatus();
+    PINTLE_ASSIGN_OR_RETURN(const archive::Values before,
+                            past_.changes().ValuesOf(first_deletion, edited));
+    const auto is_deleted = [&](const nlohmann::json& owner) {
+      return deleted.contains(Str(owner, "uid"));
+    };
+    for (const auto& [key, pair] : before) {
+      const VersionPtr version = LifeVersion::Of(pair, decoder_);
+      if (std::ranges::none_of(Array(version->outline(), "metadata.ownerReferences"), is_deleted))
+        edited.erase(key);
+    }
+    return lives_.Follow(std::move(edited));
   }
 
   // Of the lives in which that write is selected, as they were at `revision`.

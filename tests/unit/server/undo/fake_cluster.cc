@@ -177,7 +177,8 @@ void FakeCluster::Delete(std::string_view path, std::string_view policy) {
 }
 
 void FakeCluster::DeleteKeys(const std::string& prefix) {
-  store.DeletePrefix(prefix);
+  store.DeletePrefix(prefix,
+                     "/registry/namespaces/kube-system");  // by which undo knows the cluster
   api.ForgetDeletedKeys();
   if (!controllers_lag) Settle();
 }

@@ -27,11 +27,12 @@ void FakeStore::Delete(const std::string& key) {
   if (values_.contains(key)) Append({.key = key}, 0, /*is_deletion=*/true);
 }
 
-void FakeStore::DeletePrefix(const std::string& prefix) {
-  for (int64_t sub = 0;; ++sub) {
-    const auto next = values_.lower_bound(prefix);
-    if (next == values_.end() || !next->first.starts_with(prefix)) return;
-    Append({.key = next->first}, sub, /*is_deletion=*/true);
+void FakeStore::DeletePrefix(const std::string& prefix, std::string_view spared) {
+  int64_t sub = 0;
+  for (auto next = values_.lower_bound(prefix);
+       next != values_.end() && next->first.starts_with(prefix);) {
+    const std::string key = (next++)->first;
+    if (key != spared) Append({.key = key}, sub++, /*is_deletion=*/true);
   }
 }
 

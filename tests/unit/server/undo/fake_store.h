@@ -28,7 +28,7 @@ class FakeStore final : public LiveStore {
   // Each is one request by `author`, at `now`.
   void Put(const std::string& key, const std::string& value, kv::LeaseId lease = {});
   void Delete(const std::string& key);
-  void DeletePrefix(const std::string& prefix);
+  void DeletePrefix(const std::string& prefix, std::string_view spared);
 
   int64_t revision() const { return revision_; }
   const archive::Values& values() const { return values_; }

@@ -130,6 +130,18 @@ TEST_F(PlannerTest, DependentReturnsAsItWasBeforeItsOwnDeletion) {
   EXPECT_EQ(Config("owner") + Config("child"), "oldbob");
 }
 
+TEST_F(PlannerTest, OrphanGetsItsOwnerBackFromAWindow) {
+  AddConfig("owner");
+  AddConfig("child", "shop/ConfigMap/owner");
+  const std::string since = Since();
+  const std::string command = cluster_.As("alice", "delete");
+  cluster_.Delete("shop/ConfigMap/owner", "Orphan");
+  EXPECT_THAT(Succeeds("--by=alice --dry-run" + since), HasSubstr("adopt ConfigMap/child"));
+  Succeeds("--command=" + command);
+  EXPECT_THAT(cluster_.Field("shop/ConfigMap/child", "metadata.ownerReferences"),
+              HasSubstr(cluster_.Field("shop/ConfigMap/owner", "metadata.uid")));
+}
+
 TEST_F(PlannerTest, JobThatHasFinishedSinceStaysDeleted) {
   AddConfig("app");
   cluster_.Create("shop/Job/once");
@@ -260,10 +272,22 @@ TEST_F(PlannerTest, NamespaceReturnsWithWhatTheSameEtcdRequestDeleted) {
   cluster_.Create(kGuest);
   cluster_.AsEtcdClient("bob");
   cluster_.DeleteKeys("/registry/");
-  cluster_.Create("Namespace/kube-system");
   Succeeds("namespace/shop");
   EXPECT_EQ(Config("app"), "old");
   EXPECT_TRUE(cluster_.Has(kGuest));
+}
+
+TEST_F(PlannerTest, ClusterIsKnownAgainAfterAllItsKeysWereDeleted) {
+  AddConfig("app");
+  cluster_.AsEtcdClient("bob");
+  cluster_.store.DeletePrefix("/registry/", "");
+  cluster_.api.ForgetDeletedKeys();
+  const int64_t deletion = cluster_.revision();
+  cluster_.Create("Namespace/kube-system");
+  EXPECT_THAT(Succeeds(StrCat("namespace/shop --dry-run --backup=", deletion)),
+              ContainsRegex("create ConfigMap/app.*another cluster"));
+  EXPECT_THAT(Succeeds("namespace/shop"), Not(HasSubstr("another cluster")));
+  EXPECT_EQ(Config("app"), "old");
 }
 
 TEST_F(PlannerTest, RecordedEtcdClientIsNotCalledUnknown) {

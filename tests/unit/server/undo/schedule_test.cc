@@ -11,6 +11,8 @@
 namespace pintle::server::undo {
 namespace {
 
+constexpr char kRunsPods[] = R"({"spec": {"template": {}}})";
+
 class ScheduleTest : public UndoTest {
  protected:
   int64_t CreationOf(std::string_view path) {
@@ -27,13 +29,12 @@ TEST_F(ScheduleTest, ParallelWritesKeepTheOrderOfStagesAndOwners) {
   constexpr int kEach = 300;
   cluster_.Create("shop/NetworkPolicy/closed");
   for (int i = 0; i < kEach; ++i) {
-    cluster_.Create(StrCat("shop/Deployment/", i));
+    cluster_.Create(StrCat("shop/Deployment/", i), kRunsPods);
     AddConfig(StrCat("owner", i), StrCat("shop/Deployment/", i));
     AddConfig(StrCat("child", i), StrCat("shop/ConfigMap/owner", i));
   }
   cluster_.AsEtcdClient("bob");
   cluster_.DeleteKeys("/registry/");
-  cluster_.Create("Namespace/kube-system");
   cluster_.api.parallel_requests = 8;
   EXPECT_THAT(Succeeds("namespace/shop"), HasSubstr("Done"));
   for (int i = 0; i < kEach; ++i) {
@@ -104,8 +105,8 @@ TEST_F(ScheduleTest, UnavailableObjectIsGivenUpAfterTheTimeout) {
 }
 
 TEST_F(ScheduleTest, DeniedGuardHoldsBackItsWorkloadsWithoutWaitingForTheTimeout) {
-  for (const char* path : {"shop/NetworkPolicy/closed", "shop/Secret/db", "shop/Deployment/web"})
-    cluster_.Create(path);
+  for (const char* path : {"shop/NetworkPolicy/closed", "shop/Secret/db"}) cluster_.Create(path);
+  cluster_.Create("shop/Deployment/web", kRunsPods);
   cluster_.Delete("Namespace/shop");
   Reject("NetworkPolicy", absl::PermissionDeniedError("denied"));
   EXPECT_THAT(Fails("namespace/shop"),
@@ -127,7 +128,7 @@ TEST_F(ScheduleTest, NothingIsDeletedWhileAnObjectIsMissing) {
 }
 
 TEST_F(ScheduleTest, InterruptedUndoIsFinishedByTheNext) {
-  cluster_.Create("shop/Deployment/web");
+  cluster_.Create("shop/Deployment/web", kRunsPods);
   AddConfig("app", "shop/Deployment/web");
   cluster_.Delete("shop/Deployment/web");
   cluster_.interrupt_at = cluster_.revision() + 1;
