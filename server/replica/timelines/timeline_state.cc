@@ -21,6 +21,14 @@ raft::Term LatestTermOf(const TimelineStatus& side) {
   return std::clamp(side.last_term, raft::Term(at_start), kMax);
 }
 
+// The highest term that clients may have seen on the other side. If this side had yielded before it
+// was resumed, the other one has raised its term above this side's, as TermAboveRival does.
+raft::Term RivalTermOf(const Fork& fork) {
+  const raft::Term reported = LatestTermOf(fork.other);
+  if (fork.outcome != Fork::Outcome::kResumed) return reported;
+  return std::max(reported, LatestTermOf(fork.own) + kRivalTermMargin);
+}
+
 // The operator has added the stopped member again with a new data directory, or has removed it.
 bool IsDealtWith(const Fork& fork, const MemberList& list) {
   const ClusterMember& stopped = fork.other.member;
@@ -120,7 +128,14 @@ bool KnownPeers::HasHeardSince(uint64_t peer, absl::Time since) const {
 
 void KnownForks::Record(const Fork& fork) {
   PINTLE_CHECK(!has_yielded(), "only the operator lets a member that has yielded go on");
+  // A resumed member may meet the other side before it has raised its own term, and that side's
+  // status may be from just before its raise. So a new record must not forget the term that is
+  // known.
+  const bool is_same_rival =
+      last_ && last_->other.timeline.id == fork.other.timeline.id && !fork.reuses_revisions();
+  const raft::Term known = is_same_rival ? RivalTermOf(*last_) : raft::Term{};
   last_ = fork;
+  last_->other.last_term = std::max(fork.other.last_term, known);
 }
 
 bool KnownForks::NoteYielding(const TimelineStatus& other) {
@@ -158,10 +173,7 @@ raft::Term KnownForks::TermAboveRival(raft::Term own) const {
   if (!last_ || has_yielded() || last_->is_apart() || last_->reuses_revisions() ||
       last_->own.cluster_id != last_->other.cluster_id)
     return {};
-  raft::Term rival = LatestTermOf(last_->other);
-  // When this side yielded, the other one raised its term in the same way.
-  if (last_->outcome == Fork::Outcome::kResumed)
-    rival = std::max(rival, LatestTermOf(last_->own) + kRivalTermMargin);
+  const raft::Term rival = RivalTermOf(*last_);
   return own <= rival ? rival + kRivalTermMargin : raft::Term{};
 }
 

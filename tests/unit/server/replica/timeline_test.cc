@@ -104,6 +104,19 @@ TEST(QuorumRecord, KeepsARunThroughAPauseOrAPeerButNotThroughAnOutage) {
   EXPECT_EQ(record.RunAt(after_outage).value().length, absl::ZeroDuration());
 }
 
+TEST(KnownForks, PassesTheRivalsRaisedTermAlthoughItsStatusIsOutdated) {
+  const Fork yielded{Fork::Outcome::kYielded, kToday, RecoveredAlone(), Original()};
+  KnownForks of_rival;
+  of_rival.Record({Fork::Outcome::kKeptServing, kToday, Original(), RecoveredAlone()});
+  const raft::Term raised = of_rival.TermAboveRival(raft::Term(2));
+  KnownForks of_resumed;
+  of_resumed.Record(Resumed(yielded));
+  for (int member = 0; member < 2; ++member) {
+    of_resumed.Record({Fork::Outcome::kKeptServing, kToday, Resumed(yielded).own, Original()});
+    EXPECT_GT(of_resumed.TermAboveRival(raised), raised);
+  }
+}
+
 TEST(OwnTimeline, KeepsWhatWasSavedOnlyForTheSameTimeline) {
   TimelineStatus saved = RecoveredAlone();
   saved.apart = {7};
