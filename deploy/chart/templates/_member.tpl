@@ -83,7 +83,11 @@ env:
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: TMPDIR, value: /tmp}
 {{- /* The chart cannot see whether the keyring has a key for the archive. One from release 1.3.0 has none. */}}
+{{- $settings := .Values.settings | default dict }}
+{{- $namesKey := or $archive.url $settings.archive (get $settings "archive-key-file") (.Values.restore | default dict).from }}
+{{- if and $namesKey (include "pintle.archiveKeyFile" .) }}
 - {name: PINTLE_ARCHIVE_KEY_OPTIONAL, value: "true"}
+{{- end }}
 {{- /* A backup that is taken in the pod needs the key even if the member has no archive. */}}
 {{- with and (.Values.backup | default dict).url (include "pintle.archiveKeyFile" .) }}
 - {name: PINTLE_ARCHIVE_KEY_FILE, value: {{ quote . }}}
