@@ -13,7 +13,7 @@
 namespace pintle::server::undo {
 namespace {
 
-void DescribeContents(const nlohmann::json& object, LifeVersion& version) {
+void DescribeContents(nlohmann::json object, LifeVersion& version) {
   const nlohmann::json& annotations = At(object, "metadata.annotations");
   const auto annotation = [&](const char* name) {
     return annotations.contains(name) ? Str(annotations[name], "") : "";
@@ -26,9 +26,6 @@ void DescribeContents(const nlohmann::json& object, LifeVersion& version) {
   } else if (const std::string_view name = annotation("meta.helm.sh/release-name"); !name.empty()) {
     version.release = StrCat(annotation("meta.helm.sh/release-namespace"), "/", name);
   }
-  std::string content;
-  nlohmann::json::to_msgpack(ForCreation(object), content);
-  version.content = base::Hash64(content, 0);
   version.is_being_deleted = IsBeingDeleted(object) || version.helm_status.starts_with("uninstall");
   version.is_skipped = !WhySkipped(object).empty();
   version.is_bound = IsBound(object);
@@ -36,7 +33,10 @@ void DescribeContents(const nlohmann::json& object, LifeVersion& version) {
   version.grants_access = GrantsAccess(object);
   // These are most of a cluster's deletions, and the plan only counts them.
   const bool is_counted = IsKind(object, "Pod") && !ControllerReferenceOf(object).is_null();
-  version.object = PackedObject(is_counted ? OutlineOf(object) : object);
+  version.object = is_counted ? PackedObject(OutlineOf(object)) : PackedObject(object);
+  std::string content;
+  nlohmann::json::to_msgpack(ForCreation(std::move(object)), content);
+  version.content = base::Hash64(content, 0);
 }
 
 }  // namespace
@@ -50,7 +50,8 @@ VersionPtr LifeVersion::Of(const kv::KeyValue& pair, const ObjectDecoder* decode
   if (decoded.ok()) {
     version.lost_field = decoded->lost_field;
     version.is_foreign = decoded->is_foreign;
-    return version.With(decoded->object);
+    DescribeContents(std::move(decoded->object), version);
+    return std::make_shared<const LifeVersion>(std::move(version));
   }
   version.problem = decoded.status();
   version.is_foreign = decoder->MayBeFromKubeApiserver(pair.key, pair.value);

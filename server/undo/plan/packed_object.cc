@@ -7,6 +7,7 @@
 #include "object/dotted_path.h"
 #include "object/model/document/json_write.h"
 #include "object/model/document/path.h"
+#include "object/text.h"
 
 namespace pintle::server::undo {
 namespace {
@@ -32,7 +33,8 @@ nlohmann::json OutlineOf(const nlohmann::json& object) {
 
 nlohmann::json OutlineOfText(std::string_view text) {
   constexpr int kMaxDepth = 100;  // what is deeper is left to the parser below
-  const std::optional<model::Json> frozen = model::ParseFrozen(text, kMaxDepth);
+  // A response ends with a line feed, which the fast parser does not accept.
+  const std::optional<model::Json> frozen = model::ParseFrozen(Trim(text), kMaxDepth);
   if (!frozen) return OutlineOf(base::ParseJson(text));
   nlohmann::json outline;
   const auto copy = [](const model::Json& value) {
