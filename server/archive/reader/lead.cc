@@ -50,19 +50,29 @@ std::optional<replica::WriteCount> WritesAhead(const SourceCluster& series, int6
 absl::Status Incomparable(const std::string& name, const std::vector<Series>& leaves,
                           const Survivor& survivor) {
   int64_t end = 0;
+  int64_t restorable = 0;  // it is lower if a file is missing
   for (const Series& leaf : leaves) {
-    if (!leaf.bases.empty()) end = std::max(end, leaf.newest().last);
+    if (leaf.bases.empty()) continue;
+    end = std::max(end, leaf.last_file().last);
+    restorable = std::max(restorable, leaf.newest().last);
   }
   const int64_t own = survivor.timeline.last_revision;
-  return base::WithAdvice(
-      absl::FailedPreconditionError(
-          absl::StrCat(survivor.epochs.empty() ? "the member's data" : "the series " + name,
-                       " is from before feature level 6, and cannot be compared")),
-      absl::StrCat("The series ends at revision ", end, ", and the member has revision ", own, ". ",
-                   end <= own ? "Unless a disk was rolled back, the member has all of its writes."
-                              : absl::StrCat("To keep the later writes, run `pintle snapshot "
-                                             "restore --series ",
-                                             base::ShellWord(name), " --at ", end, "` instead.")));
+  std::string advice = absl::StrCat("The series ends at revision ", end,
+                                    ", and the member has revision ", own, ". ");
+  if (end <= own) {
+    advice +=
+        "The member has its writes to keys, unless a disk was rolled back. Users and roles were "
+        "not compared.";
+  } else if (restorable < end) {
+    advice += "A file is missing: `pintle archive verify --offline` names it.";
+  } else {
+    absl::StrAppend(&advice, "To keep the later writes, run `pintle snapshot restore --series ",
+                    base::ShellWord(name), " --at ", end, "` instead.");
+  }
+  return base::WithAdvice(absl::FailedPreconditionError(absl::StrCat(
+                              survivor.epochs.empty() ? "the member's data" : "the series " + name,
+                              " is from before feature level 6, and cannot be compared")),
+                          advice);
 }
 
 // Only a directory that may concern the survivor is listed whole.
