@@ -123,7 +123,9 @@ void Bootstrap::Run(const RoundPtr& round) {
   const StoreView view = face_.store.view();
   WarnOfOtherServiceRange(view);
   LabelUsedTokens(round, view);
-  if (!is_published() || !Plan(view, cas()).empty())
+  // The plan lacks a rotation's record until Make has generated the key for it.
+  if (!is_published() || !Plan(view, cas()).empty() ||
+      face_.tokens->keys().LacksRecordOfRotation(view))
     Make(round->executor, kMostRounds, [round](const Result<Done>&) {});
 }
 
