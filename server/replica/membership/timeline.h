@@ -81,11 +81,11 @@ raft::Term RaisedTerm(raft::Term term, absl::Time now);
 // The writes in one copy that another lacks.
 struct WriteCount {
   int64_t writes = 0;
-  bool is_exact = true;  // otherwise, an upper bound
+  bool is_exact = true;  // otherwise, an upper bound; or unknown, if `writes` is 0
 
   std::string Text() const;  // "3 writes", "up to 1 write"
 };
-// Without a common epoch, no write counts as shared. `own` is not empty.
+// Unknown without a common epoch. A revision is no bound, as it follows the clock after a restore.
 WriteCount WritesOnlyIn(const EpochChain& own, const EpochChain& other);
 
 // For example, "timeline 1f2e (recovered at 2026-05-01 10:00:00 UTC)".

@@ -16,7 +16,7 @@ bool HaveForked(const TimelineStatus& a, const TimelineStatus& b);
 // One has no epochs, or is so far behind that the other has forgotten its epochs. Either may then
 // have writes that the other lacks.
 bool AreIncomparable(const TimelineStatus& a, const TimelineStatus& b);
-// If they are incomparable, this is an upper bound: no write counts as shared.
+// If they are incomparable, the count is unknown.
 WriteCount WritesOnlyIn(const TimelineStatus& side, const TimelineStatus& other);
 
 // They are one cluster, or one has been restored or founded in the place of the other. Between

@@ -5,8 +5,8 @@
 // decision: the other may be a copy, or run another release. There are three kinds of fork:
 //
 //   two timelines  A recovery or a restore has begun a new one, and the old one is still there.
-//   two histories  Members of one timeline have committed different entries: a disk was rolled
-//   back. a refounding   Members with empty disks have founded their cluster again (refounding.h).
+//   two histories  Members of one timeline have committed different entries after a disk rollback.
+//   a refounding   Members with empty disks have founded their cluster again (refounding.h).
 //
 // Except in a refounding, a side stops only for one that has a quorum, so that one always serves.
 #pragma once
