@@ -63,7 +63,7 @@ pintle_process_test(sim_archive_compares LABELS e2e NEEDS pintle-sim COMMAND pin
 set_tests_properties(sim_archive_compares PROPERTIES PASS_REGULAR_EXPRESSION
   "OK: .* archived-changes-compared=[1-9].* archived-states-compared=[1-9].* archived-times-compared=[1-9].* archived-users-compared=[1-9]")
 pintle_process_test(sim_founding LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --founding --seeds 60)
-pintle_process_test(sim_founding_rest LABELS sim NEEDS pintle-sim COMMAND pintle-sim --founding --seeds 240 --from 61)
+pintle_process_test(sim_founding_rest LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --founding --seeds 240 --from 61)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 

@@ -11,6 +11,7 @@ from tests.lib.processes import ROOT, main, run, temporary_directory
 
 PARTS = """
 checked_by_ci = ["LICENSE"]
+product = ["kv/*"]
 [parts.store]
 about = "a"
 minutes = 1
@@ -105,6 +106,13 @@ class FullCheck(unittest.TestCase):
         for arguments in (["nothing"], ["--since", "nothing"], ["--since", ""], ["--since", "HEAD", "store"],
                           ["--afresh", "--list"]):
             self.assertEqual(self.ran(*arguments, status=2), [], arguments)
+
+    def test_only_since_trusts_a_pass_on_another_product(self):
+        self.write("deploy/up", "changed")
+        self.assertEqual(self.ran(), ["a", "b", "n", "f"])
+        self.write("kv/store.cc", "changed")
+        self.assertEqual(self.ran("--since", "HEAD"), ["a", "b", "f"])
+        self.assertEqual(self.ran(), ["n"])
 
     def test_a_part_stays_passed_until_a_change_calls_for_it(self):
         self.assertEqual(self.ran(), ["a", "b", "n", "f"])
