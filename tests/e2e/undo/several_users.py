@@ -73,9 +73,9 @@ class SeveralUsersTest(UndoTest):
     def undo(self, *arguments: str, status: int = 0) -> str:
         return self.run_while_archiving(["undo", *arguments, "--", *self.cluster.members[0].arguments[1:]], status)
 
-    def undo_json(self, *arguments: str) -> Object:
-        output = self.undo(*arguments, "--json")
-        return json.loads(output[output.index('{"objects"'):])  # the plan for people comes first
+    def undo_json(self, *arguments: str, status: int = 0) -> Object:
+        output = self.undo(*arguments, "--json", status=status)
+        return json.JSONDecoder().raw_decode(output, output.index('{"objects"'))[0]  # the plan for people comes first
 
     def history(self, *arguments: str) -> str:
         return self.run_while_archiving(["history", *arguments, "--", *self.cluster.members[0].arguments[1:]], 0)

@@ -159,7 +159,7 @@ class Apply(UndoTest):
         self.enter("again")
         self.add(item("PersistentVolumeClaim", "data", spec=CLAIM))
         self.wait_bound("data")
-        command = re.search("delete the claim and run: pintle (.*)", self.undo_namespace())[1]
+        command = re.search("delete the claim and run: pintle (.*)", self.undo_namespace(status=1))[1]
         self.delete("again", "PersistentVolumeClaim/data")
         self.archive_now()
         run_pintle(*shlex.split(command))

@@ -71,7 +71,7 @@ class Replacements(Tools):
         since = self.revision()
         self.helm("again", "uninstall web")
         self.helm("again", "install web CHART --set guest=false")
-        self.undo("-n", "again", f"--since={since}")
+        self.undo("-n", "again", f"--since={since}", status=1)
         self.assertEqual(self.status_of("again", "RoleBinding/guest"), 404)
 
     def test_a_backups_pruned_record_is_no_uninstall(self) -> None:
@@ -98,8 +98,8 @@ class Replacements(Tools):
         path = path_of("released", f"Pod/{name}")
         self.act("bob", "PATCH", path, {"metadata": {"labels": {"app": "debug"}}}, session="label")
         self.api.wait_for(path, lambda pod: not pod["metadata"].get("ownerReferences"))
-        result = self.undo_json(self.command_of("released", f"Pod/{name}"))
-        self.assertEqual(result["done"], self.api.get(path)["metadata"]["labels"]["app"] == "web")
+        result = self.undo_json(self.command_of("released", f"Pod/{name}"), status=1)
+        self.assertEqual((result["done"], self.api.get(path)["metadata"]["labels"]["app"]), (False, "debug"))
 
     def test_an_unreadable_dependent_is_not_called_done(self) -> None:
         self.new_namespace("sealed")
@@ -166,7 +166,7 @@ class RealClients(Tools):
                 since = self.revision()
                 self.helm(name, line)
                 window = (f"--since={since}", f"--until={self.revision()}")
-                self.assertIn("Done", self.undo(*window, "--overwrite", "--delete-created"))
+                self.assertIn("Done", self.undo(*window, "--by=tests", "--overwrite", "--delete-created"))
                 self.assertEqual((self.records(name), self.get(name, "ConfigMap/app")["data"]),
                                  (["superseded", "deployed"], {"a": "new"}))
 

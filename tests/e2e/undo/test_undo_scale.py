@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
 from tests.lib.etcd import encoded
+from tests.lib.http1 import Connection
 from tests.lib.processes import BINARY, main
 
 OBJECTS = int(os.environ.get("PINTLE_OBJECTS", "12000"))
@@ -57,10 +58,11 @@ class Scale(UndoTest):
 
     def test_a_million_keys_return_in_little_memory(self) -> None:
         gateway, prefix = self.cluster.gateway(), {"key": encoded("/app/"), "range_end": encoded("/app0")}
-        for first in range(0, KEYS, PER_TRANSACTION):
-            gateway.must("kv/txn", {"success": [
-                {"request_put": {"key": encoded(f"/app/key-{i:07}"), "value": encoded(f"value-{i:07}")}}
-                for i in range(first, min(first + PER_TRANSACTION, KEYS))]})
+        with Connection(gateway.url, gateway.tls) as connection:
+            for first in range(0, KEYS, PER_TRANSACTION):
+                puts = [{"request_put": {"key": encoded(f"/app/key-{i:07}"), "value": encoded(f"value-{i:07}")}}
+                        for i in range(first, min(first + PER_TRANSACTION, KEYS))]
+                self.assertEqual(connection.request("POST", "/v3/kv/txn", {"success": puts}).status, 200)
         gateway.must("kv/deleterange", prefix)
         self.assertLess(self.measure(f"{KEYS} keys", "--prefix=/app/"), MAX_BYTES)
         self.assertEqual(int(gateway.must("kv/range", {**prefix, "count_only": True})["count"]), KEYS)
