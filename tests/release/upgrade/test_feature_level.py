@@ -107,8 +107,8 @@ class FeatureLevelTest(ArchiveTest):
         done = command(cluster, "upgrade", "check", "--skip-workloads", check=False)
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, "rejected: the cluster is still at feature level 5.*\n.*`pintle upgrade finish`")
-        newcomer = Member(self.folder, "newcomer")
-        done = pintle("member", "add", "--dry-run", f"--endpoints={cluster.client_url(0)}", "--", *newcomer.command()[1:], check=False)
+        flags = Member(self.folder, "newcomer").command()[1:]
+        done = pintle("member", "add", "--dry-run", f"--endpoints={cluster.client_url(0)}", "--", *flags, check=False)
         self.assertIn("still at feature level 5", done.stderr)
         command(cluster, "upgrade", "finish")
         self.assertFalse(is_held(cluster))
@@ -178,7 +178,8 @@ class FeatureLevelTest(ArchiveTest):
         cluster.members[0].arguments[0] = BINARY
         cluster.start_member(0)
         # Which of the two happens depends on whether the others have used the same term again.
-        wait_for("m1 to notice", lambda: re.search("does not match the other members|conflicts with|histories met", cluster.members[0].log()))
+        signs = "does not match the other members|conflicts with|histories met"
+        wait_for("m1 to notice", lambda: re.search(signs, cluster.members[0].log()))
         self.assertIsNone(cluster.gateway(1).get("lost"))
 
     def test_restores_keep_the_hold(self) -> None:
