@@ -166,7 +166,8 @@ class RealClients(Tools):
                 since = self.revision()
                 self.helm(name, line)
                 window = (f"--since={since}", f"--until={self.revision()}")
-                self.assertIn("Done", self.undo(*window, "--by=tests", "--overwrite", "--delete-created"))
+                user = self.changes(window[0])[0]["by"]
+                self.assertIn("Done", self.undo(*window, f"--by={user}", "--overwrite", "--delete-created"))
                 self.assertEqual((self.records(name), self.get(name, "ConfigMap/app")["data"]),
                                  (["superseded", "deployed"], {"a": "new"}))
 
