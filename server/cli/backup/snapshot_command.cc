@@ -272,8 +272,10 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
   verb.add_flag("--if-new", arguments.if_new,
                 "Do nothing if the member has data, or has run in a cluster that responds")
       ->excludes("--data-dir");
+  // The chart of 1.3.0 sets the variable. Without the wait, emptied pods would return to a backup.
   verb.add_flag("--wait-for-members", arguments.waits_for_members,
                 "With --if-new: first wait until every initial member says that it has no data")
+      ->envname("PINTLE_WAIT_FOR_MEMBERS")
       ->needs("--if-new");
   for (const char* flag : {"--name", "--initial-cluster", "--initial-cluster-token",
                            "--initial-advertise-peer-urls", "--wal-dir"})

@@ -149,8 +149,10 @@ class UnattendedRestore(FoundingTest):
     """As the chart's init container runs it, before every start."""
 
     def restore(self, i):
+        # The chart of 1.3.0 asks for the wait with a variable.
+        variable, flag = (["PINTLE_WAIT_FOR_MEMBERS=true"], []) if i == 0 else ([], ["--wait-for-members"])
         process = Process(f"restore{i}", str(self.directory),
-                          [BINARY, "snapshot", "restore", self.backup, "--if-new", "--wait-for-members", "--", *self.flags[i]])
+                          ["env", *variable, BINARY, "snapshot", "restore", self.backup, "--if-new", *flag, "--", *self.flags[i]])
         Path(process.log_file).unlink(missing_ok=True)
         self.addCleanup(process.stop)
         process.start()
