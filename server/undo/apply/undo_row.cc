@@ -24,9 +24,10 @@ void UndoOutcome::Add(const UndoRow& row) {
 }
 
 absl::Status UndoOutcome::CheckReversesSomething(bool writes) const {
-  if (writes || (unreversed_ == 0 && has_row_as_wanted_)) return absl::OkStatus();
-  return base::Obstacle("nothing is reversed",
-                        "The plan says why, and how to reverse it anyway where that is possible.");
+  if (writes || (is_complete() && has_row_as_wanted_)) return absl::OkStatus();
+  return base::Obstacle(
+      "nothing is reversed",
+      "The plan or a warning says why, and how to reverse it anyway where that is possible.");
 }
 
 std::string UndoOutcome::Summary(bool writes, const std::string& after_writes) const {
