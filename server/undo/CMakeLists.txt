@@ -10,6 +10,7 @@ pintle_sources(pintle_undo
     apply/edit_reversal.cc
     apply/failure_report.cc
     apply/guards.cc
+    apply/helm_warnings.cc
     apply/key_plan.cc
     apply/key_undo.cc
     apply/kubectl_advice.cc
@@ -33,6 +34,7 @@ pintle_sources(pintle_undo
     history/dependency_graph.cc
     history/differences.cc
     history/helm_record.cc
+    history/helm_reversal.cc
     history/history.cc
     history/history_rows.cc
     history/object_changes.cc

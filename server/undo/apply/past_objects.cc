@@ -11,7 +11,7 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/activity/printable.h"
-#include "server/undo/history/helm_record.h"
+#include "server/undo/apply/helm_warnings.h"
 #include "server/undo/plan/object_rules.h"
 #include "server/undo/plan/planner.h"
 #include "server/undo/plan/unknown_authors.h"
@@ -100,24 +100,6 @@ void NoteStorageOfVolumes(const UndoScope& scope, ObjectPlan& plan) {
     const nlohmann::json& object = lives.back().last->outline();
     if (IsKind(object, "PersistentVolume"))
       plan.storage[std::string(Str(object, "metadata.name"))] = StorageOf(lives.back(), has_gaps);
-  }
-}
-
-// The record of an upgrade is a created object, so it stays unless the operator asks otherwise.
-void WarnOfHelmUpgrades(const UndoScope& scope, ObjectPlan& plan) {
-  if (plan.request.deletes_created) return;
-  for (const auto& [key, lives] : scope.lives->by_key()) {
-    const Life& life = lives.back();
-    const auto record =
-        HelmRecord::Of(plan.request.selection.keys.Parse(key).value_or(ObjectKey()));
-    if (!record || record->revision == 1 || !life.creation || !life.creation->is_selected ||
-        life.deletion || !life.first->helm_status.starts_with("pending") ||
-        life.last->helm_status != "deployed")
-      continue;
-    plan.warnings.push_back(StrCat("Helm keeps revision ", record->revision, " of the release ",
-                                   activity::Printable(record->release),
-                                   ", and its next upgrade starts from that. To reverse it, run: ",
-                                   record->CommandToReturnTo(record->revision - 1)));
   }
 }
 
@@ -251,7 +233,7 @@ absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, Li
     PINTLE_RETURN_IF_ERROR(
         CheckNamedCanReturn(scope.lives->Of(scope.named_key).front(), request, api));
   NoteStorageOfVolumes(scope, plan);
-  WarnOfHelmUpgrades(scope, plan);
+  PINTLE_RETURN_IF_ERROR(WarnOfHelmDeployments(past, decoder, selector, choices, plan));
   PastObjectsBuilder builder(
       scope, past.is_archive() && selection.keys.is_default() && selector.doubt.empty(), plan);
   for (const UndoChoice& choice : choices) {

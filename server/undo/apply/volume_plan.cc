@@ -1,5 +1,6 @@
 #include "server/undo/apply/volume_plan.h"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -186,7 +187,22 @@ class VolumePlanner {
       volume.adjustments["spec"]["claimRef"] = holder;
   }
 
+  // Its provisioner may have deleted it, so it returns only if it is named.
+  bool WasReleasedForDeletion(const PlannedObject& volume) const {
+    const auto names = [&](const Target& each) {
+      return each.is_single() && each.Matches(volume.key);
+    };
+    const nlohmann::json last = volume.last.Unpack();
+    return volume.live.is_null() && GoesWithClaim(last) &&
+           Str(last, "status.phase") == "Released" &&
+           std::ranges::none_of(plan_.request.selection.targets, names);
+  }
+
   void PlanVolume(PlannedObject& volume) {
+    if (WasReleasedForDeletion(volume)) {
+      SkipVolumeOfLostData(std::string(Str(volume.outline(), "metadata.name")));
+      if (volume.action == UndoAction::kSkip) return;
+    }
     KeepBindingToLiveClaim(volume);
     if (IsRetained(volume.live.is_null() ? volume.last.Unpack() : volume.live)) {
       Set(volume.adjustments, kReclaimPolicy, "Retain");

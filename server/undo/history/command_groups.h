@@ -6,9 +6,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "server/undo/history/helm_record.h"
+#include "server/undo/history/helm_reversal.h"
 #include "server/undo/history/object_changes.h"
 #include "server/undo/history/recent_map.h"
 
@@ -29,12 +31,12 @@ struct ChangeGroup {
   int64_t last_revision = 0;
   absl::Time last_time{};
   bool has_edits = false;
-  // Helm writes a release's record first and last. This is its key, between the two writes.
+  // Helm writes a release's record first and last. This is its key, until the last write.
   std::string open_record{};
+  std::optional<HelmRecord> record{};  // the last that was open
   bool uninstalls = false;
-  // The record that an install, an upgrade or a rollback has added, and the revision before it.
-  std::optional<HelmRecord> deployed{};
-  int64_t superseded_revision = 0;
+  std::optional<HelmDeployment> deployment{};  // an install, an upgrade or a rollback
+  std::string helm_command{};                  // that reverses it; empty: there is none
 };
 
 class CommandGroups {
@@ -43,11 +45,20 @@ class CommandGroups {
 
   // In order. The group goes on changing as later changes join it.
   std::shared_ptr<const ChangeGroup> Add(const ObjectChange& change);
+  // After the last change. It reads what preceded the Helm deployments that are still in use.
+  void FindHelmCommands(const archive::ChangeSource& source, const ObjectDecoder& decoder);
 
  private:
+  // Null: it begins a group.
+  std::shared_ptr<ChangeGroup> GroupOf(const ObjectChange& change, const std::string& who);
+  void NoteHelmRecord(const ObjectChange& change, const HelmRecord& record,
+                      const std::shared_ptr<ChangeGroup>& group);
+
   const ObjectKeys& keys_;
   const AdvisedFlags& flags_;
   RecentMap<std::shared_ptr<ChangeGroup>> last_of_author_;
+  RecentMap<std::shared_ptr<ChangeGroup>> deployment_of_release_;  // while its record is open
+  std::vector<std::weak_ptr<ChangeGroup>> deployments_;
 };
 
 }  // namespace pintle::server::undo

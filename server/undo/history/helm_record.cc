@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "base/shell_word.h"
+#include "object/dotted_path.h"
 #include "object/text.h"
 
 namespace pintle::server::undo {
@@ -21,11 +21,13 @@ std::optional<HelmRecord> HelmRecord::Of(const ObjectKey& object) {
   return HelmRecord{std::string(object.name_space), std::string(rest.substr(0, suffix)), revision};
 }
 
-std::string HelmRecord::CommandToReturnTo(int64_t earlier_revision) const {
-  const std::string name = base::ShellWord(release);
-  return StrCat(earlier_revision == 0 ? StrCat("helm uninstall ", name)
-                                      : StrCat("helm rollback ", name, " ", earlier_revision),
-                " -n ", base::ShellWord(name_space));
+std::string ReleaseOfObject(const nlohmann::json& object) {
+  const nlohmann::json& annotations = At(object, "metadata.annotations");
+  const auto annotation = [&](const char* name) {
+    return annotations.contains(name) ? Str(annotations[name], "") : "";
+  };
+  const std::string_view name = annotation(kHelmReleaseName);
+  return name.empty() ? "" : StrCat(annotation(kHelmReleaseNamespace), "/", name);
 }
 
 }  // namespace pintle::server::undo

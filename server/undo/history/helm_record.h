@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 
@@ -10,16 +11,23 @@
 
 namespace pintle::server::undo {
 
+// Annotations of the objects that a release has deployed.
+inline constexpr char kHelmReleaseName[] = "meta.helm.sh/release-name";
+inline constexpr char kHelmReleaseNamespace[] = "meta.helm.sh/release-namespace";
+
 struct HelmRecord {
   // nullopt: the object has no record's name.
   static std::optional<HelmRecord> Of(const ObjectKey& object);
 
-  // For a shell. Revision 0 is the time before the release was installed.
-  std::string CommandToReturnTo(int64_t earlier_revision) const;
+  // "NAMESPACE/NAME", as ReleaseOfObject has it.
+  std::string QualifiedRelease() const { return name_space + "/" + release; }
 
   std::string name_space;
   std::string release;
   int64_t revision = 0;
 };
+
+// "NAMESPACE/NAME" of the release that has deployed the object. Empty: none.
+std::string ReleaseOfObject(const nlohmann::json& object);
 
 }  // namespace pintle::server::undo

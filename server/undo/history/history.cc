@@ -136,7 +136,7 @@ absl::StatusOr<HistoryListing> ReadHistory(const Past& past, const ChangeSelecti
   if (of_versions && rows.empty() && selection.authors.empty())
     PINTLE_RETURN_IF_ERROR(AddUnchangedVersion(past, selection, rows));
 
-  HistoryListing history = rows.Take();
+  HistoryListing history = rows.Take(past.changes());
   history.has_gap = read.has_gap || !missing.empty();
   const auto note = [&history](const std::string& text) {
     if (!text.empty() && std::ranges::count(history.notes, text) == 0)

@@ -50,7 +50,7 @@ void HistoryRows::Add(const ObjectChange& change) {
   row.cause = change.cause;
   if (change.is_bulk_deletion) bulk_row_ = change.id;
   if (form_ == HistoryListing::Form::kLastChanges) {
-    row_of_key_[change.key] = change.id;
+    NoteLastChange(change.key, change.id);
   } else {
     AddDetails(change, row);
   }
@@ -76,9 +76,19 @@ HistoryRow* HistoryRows::RowOf(int64_t change_id) {
   return found == rows_.end() ? nullptr : &found->second;
 }
 
+void HistoryRows::NoteLastChange(const std::string& key, int64_t row) {
+  keys_of_row_[row].insert(row_of_key_.emplace(key, row).first->first);
+}
+
 void HistoryRows::ForgetLastChange(const std::string& key) {
   cut_of_others_ -= static_cast<int64_t>(cut_keys_.erase(base::Hash64(key, 0)));
-  if (const auto last = row_of_key_.extract(key)) rows_.erase(last.mapped());
+  const auto last = row_of_key_.extract(key);
+  if (!last) return;
+  std::set<std::string_view>& keys = keys_of_row_.at(last.mapped());
+  keys.erase(key);
+  if (!keys.empty()) return;
+  keys_of_row_.erase(last.mapped());
+  rows_.erase(last.mapped());
 }
 
 // False: the selection leaves out the cause.
@@ -97,9 +107,11 @@ bool HistoryRows::FoldIntoRequest(const ObjectChange& change) {
     return false;
   const auto row = rows_.find(bulk_row_);
   if (row == rows_.end() || row->second.change.revision != change.revision) return false;
-  // The row now stands for several keys, so it stays when the first of them changes again.
-  row_of_key_.erase(row->second.change.key);
-  AddCompanion(change, row->second);
+  if (form_ == HistoryListing::Form::kLastChanges) {
+    NoteLastChange(change.key, row->first);
+  } else {
+    AddCompanion(change, row->second);
+  }
   return true;
 }
 
@@ -137,14 +149,14 @@ void HistoryRows::AddCompanion(const ChangeHeader& change, HistoryRow& row) {
 void HistoryRows::DropOne() {
   constexpr size_t kMaxCutKeys = 1'000'000;  // beyond them, the note on cut rows may be needless
   if (rows_of_components_.empty()) {
-    const std::string& key = rows_.begin()->second.change.key;
-    const auto own = row_of_key_.find(key);
-    if (own != row_of_key_.end() && own->second == rows_.begin()->first) {
-      row_of_key_.erase(own);
-      if (cut_keys_.size() < kMaxCutKeys) cut_keys_.insert(base::Hash64(key, 0));
-    }
+    const auto keys = keys_of_row_.extract(rows_.begin()->first);
     rows_.erase(rows_.begin());
-    ++cut_of_others_;
+    cut_of_others_ += keys ? std::ssize(keys.mapped()) : 1;
+    if (!keys) return;
+    for (const std::string_view key : keys.mapped()) {
+      if (cut_keys_.size() < kMaxCutKeys) cut_keys_.insert(base::Hash64(key, 0));
+      row_of_key_.erase(std::string(key));
+    }
     return;
   }
   rows_.erase(rows_of_components_.front());
@@ -183,7 +195,17 @@ void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const 
     row.field_manager = ManagerOfChange(before, after);
 }
 
-HistoryListing HistoryRows::Take() {
+HistoryListing HistoryRows::Take(const archive::ChangeSource& source) {
+  groups_.FindHelmCommands(source, decoder_);
+  for (const auto& [id, keys] : keys_of_row_) {
+    HistoryRow& row = rows_.at(id);
+    row.change.key = *keys.begin();
+    ChangeHeader companion = row.change;
+    for (auto key = std::next(keys.begin()); key != keys.end(); ++key) {
+      companion.key = *key;
+      AddCompanion(companion, row);
+    }
+  }
   HistoryListing history{.form = form_, .is_cut = cut_of_components_ + cut_of_others_ > 0};
   for (auto& [id, row] : rows_) history.rows.push_back(std::move(row));
   if (cut_of_others_ > 0) {

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
+#include <string_view>
 #include <unordered_set>
 #include <vector>
 
@@ -29,12 +31,13 @@ class HistoryRows {
   // For a change that the selection leaves out. It may still show what a listed one is part of.
   void AddUnlisted(const ObjectChange& change);
   bool empty() const { return rows_.empty(); }
-  // With a note if rows were cut.
-  HistoryListing Take();
+  // With a note if rows were cut. `source` is that of the changes.
+  HistoryListing Take(const archive::ChangeSource& source);
 
  private:
   // The row that shows the change with this ID, or has it folded in. Null: there is none.
   HistoryRow* RowOf(int64_t change_id);
+  void NoteLastChange(const std::string& key, int64_t row);
   void ForgetLastChange(const std::string& key);
   bool FoldIntoCause(const ObjectChange& change);
   bool FoldIntoRequest(const ObjectChange& change);
@@ -54,8 +57,10 @@ class HistoryRows {
   int64_t bulk_row_ = 0;
   // The rows of each sweep: one command's deletions of one type in one namespace.
   RecentMap<std::vector<int64_t>> sweeps_;
-  // For kLastChanges: the row of each key that has its own, and hashes of the keys that were cut.
+  // For kLastChanges: the row of each key, the reverse, and hashes of the keys that were cut. A row
+  // has several keys if one request has deleted them. Take makes companions of those that are left.
   std::map<std::string, int64_t> row_of_key_;
+  std::map<int64_t, std::set<std::string_view>> keys_of_row_;  // they refer to row_of_key_
   std::unordered_set<uint64_t> cut_keys_;
   // They are cut first, or a CronJob would push out what people did.
   std::deque<int64_t> rows_of_components_;

@@ -16,6 +16,7 @@
 #include "object/text.h"
 #include "server/activity/printable.h"
 #include "server/undo/history/cause_finder.h"
+#include "server/undo/history/helm_record.h"
 #include "server/undo/history/object_facts.h"
 #include "server/undo/history/recent_map.h"
 
@@ -47,6 +48,7 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
   }
   change.kind = write.pair.version == 1 ? ChangeKind::kCreated : ChangeKind::kEdited;
   change.after = write.pair.value;
+  change.create_revision = write.pair.create_revision;
   return change;
 }
 
@@ -64,8 +66,9 @@ class ObjectChangeReader {
     if (object ? IsNoiseByKey(*object) : selection_.keys.IsServerRecord(key))
       return reading_.includes_noise && selection_.MatchesKey(key);
     if (!object || !reading_.finds_causes) return selection_.MatchesKey(key);
-    // An owner is in its dependent's namespace, or in none.
+    // An owner is in its dependent's namespace, or in none. The record of a release may be in any.
     return object->name_space.empty() || selection_.IsInNamespace(*object) ||
+           HelmRecord::Of(*object) ||
            std::ranges::any_of(selection_.targets, &Target::may_be_cluster_scoped);
   }
 
@@ -128,6 +131,7 @@ class ObjectChangeReader {
     if (!change.after && was_terminating) change.kind = ChangeKind::kRemoved;
     if (before) change.helm_status_before = before->helm_status;
     if (after) change.helm_status = after->helm_status;
+    change.helm_release = facts.helm_release;
     if (MayBeThroughKubeApiserver(change))
       change.author.NoteForeignObject(!selection_.keys.is_default());
 

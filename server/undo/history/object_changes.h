@@ -51,6 +51,8 @@ struct ObjectChange : ChangeHeader {
   // Of the record of a Helm release. Empty: that version is absent or unreadable.
   std::string helm_status_before;
   std::string helm_status;
+  std::string helm_release;     // as ObjectFacts has it
+  int64_t create_revision = 0;  // 0: the key is gone
 
   // The first change of the chain that led to this one. Null: it is no consequence.
   std::shared_ptr<const ChangeHeader> cause;
@@ -78,7 +80,7 @@ struct ChangesRead {
 };
 
 // Visits in the order of revisions, also changes that are not selected. With a namespace in the
-// selection, those in other namespaces may be left out.
+// selection, those in other namespaces may be left out, except for Helm's records.
 using VisitObjectChange = std::function<absl::Status(const ObjectChange&)>;
 absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const ChangeSelection& selection,
                                               const ObjectDecoder& decoder,

@@ -93,6 +93,10 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
       .has_node = !kube::StringAt(content, {"spec", "nodeName"}).empty(),
       .lists_endpoints = ListsEndpoints(object, content)};
   if (HelmRecord::Of(object)) facts.helm_status = kube::StringAt(metadata, {"labels", "status"});
+  const std::string release = kube::StringAt(metadata, {"annotations", kHelmReleaseName});
+  if (!release.empty())
+    facts.helm_release =
+        StrCat(kube::StringAt(metadata, {"annotations", kHelmReleaseNamespace}), "/", release);
   for (const kube::Json& owner : kube::At(metadata, {"ownerReferences"}))
     facts.owners.push_back(kube::StringAt(owner, {"uid"}));
   for (const kube::Json& finalizer : kube::At(metadata, {"finalizers"}))

@@ -24,6 +24,7 @@ struct ObjectFacts {
   bool has_node = false;
   bool lists_endpoints = false;  // Endpoints or an EndpointSlice that a controller maintains
   std::string helm_status{};     // of the record of a Helm release
+  std::string helm_release{};    // "NAMESPACE/NAME" of the release that has deployed the object
 };
 
 // Errors: those of `decoder`.

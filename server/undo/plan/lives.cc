@@ -8,7 +8,9 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
+#include "server/undo/history/helm_record.h"
 #include "server/undo/plan/object_rules.h"
+#include "server/undo/plan/volume_storage.h"
 
 namespace pintle::server::undo {
 namespace {
@@ -23,8 +25,8 @@ void DescribeContents(nlohmann::json object, LifeVersion& version) {
     version.release =
         StrCat(Str(object, "metadata.namespace"), "/", Str(object, "metadata.labels.name"));
     version.helm_status = Str(object, "metadata.labels.status");
-  } else if (const std::string_view name = annotation("meta.helm.sh/release-name"); !name.empty()) {
-    version.release = StrCat(annotation("meta.helm.sh/release-namespace"), "/", name);
+  } else {
+    version.release = ReleaseOfObject(object);
   }
   version.is_being_deleted = IsBeingDeleted(object) || version.helm_status.starts_with("uninstall");
   version.is_skipped = !WhySkipped(object).empty();
@@ -145,6 +147,8 @@ void Lives::Add(const archive::Change& change) {
   if (ends) {
     if (!life->deletion) life->deletion = deletion;
     life->removed = write.revision;
+    if (!life->finalized && IsKind(life->last->outline(), "PersistentVolume"))
+      life->finalized = write;
   }
   if (version == nullptr) return;
   if (life == nullptr || ends) {
@@ -160,7 +164,10 @@ void Lives::Add(const archive::Change& change) {
       nlohmann::json volume = life->last->object.Unpack();
       const nlohmann::json terminating = version->object.Unpack();
       Set(volume, kReclaimPolicy, At(terminating, kReclaimPolicy));
-      life->final_phase = Str(terminating, "status.phase");
+      if (!life->finalized) {
+        life->final_phase = Str(terminating, "status.phase");
+        if (!HasProvisionersFinalizer(terminating)) life->finalized = write;
+      }
       life->last = life->last->With(volume);
     }
   } else {

@@ -81,7 +81,11 @@ struct Life {
   int64_t removed = INT64_MAX;
   int64_t uninstalled = 0;  // of a Helm record: where the deletion of its release ends
   std::vector<FormerOwner> former_owners{};
-  std::string final_phase{};  // of a volume that was written during its deletion
+  // Of a volume: the first write of its deletion that has left it without a provisioner's
+  // finalizer, and its last phase up to that write. The phase is empty if the key was removed at
+  // once.
+  std::optional<Write> finalized{};
+  std::string final_phase{};
 };
 
 class Lives {

@@ -38,6 +38,23 @@ class HistoryTest : public UndoTest {
                              "superseded");
     cluster_.SetHelmStatus(record, superseded > 0 ? "deployed" : "failed");
   }
+
+  // Writes a ConfigMap as the release `release` of "shop" does.
+  void Deploy(const std::string& path, std::string_view value, std::string_view release = "web") {
+    const std::string json =
+        StrCat(R"({"data": {"a": ")", value, R"("}, "metadata": {"annotations": {)",
+               R"("meta.helm.sh/release-namespace": "shop", "meta.helm.sh/release-name": ")",
+               release, R"("}}})");
+    if (cluster_.Has(path)) return cluster_.Patch(path, json);
+    cluster_.Create(path, json);
+  }
+  static std::string Record(int revision) {
+    return StrCat("shop/Secret/sh.helm.release.v1.web.v", revision);
+  }
+  std::string UndoWithRecord(int64_t first) const {
+    return StrCat("pintle undo --since ", first, " --until ", cluster_.revision(),
+                  " --by tests --overwrite --delete-created");
+  }
 };
 
 TEST_F(HistoryTest, RequestThatDeletesManyKeysIsOneRow) {
@@ -53,7 +70,7 @@ TEST_F(HistoryTest, RequestThatDeletesManyKeysIsOneRow) {
     const HistoryListing history = cluster_.History(words);
     ASSERT_EQ(std::ssize(history.rows), rows) << words;
     EXPECT_FALSE(history.is_cut) << words;
-    EXPECT_EQ(Companions(history.rows[rows - 2]), 4999);
+    EXPECT_EQ(Companions(history.rows[rows - 2]), rows == 3 ? 4999 : 4998);
   }
   EXPECT_EQ(cluster_.History("--unfold" + since).rows.size(), 100);
 }
@@ -122,6 +139,138 @@ TEST_F(HistoryTest, UninstallIsAdvisedWholeWhicheverKindIsShown) {
   cluster_.Uninstall(release);
   EXPECT_EQ(OnlyAdvice(StrCat("serviceaccounts --since=", first)),
             StrCat("pintle undo --since ", first, " --until ", cluster_.revision(), " --by ci"));
+}
+
+TEST_F(HistoryTest, UpgradeWithSlowHooksIsOneCommand) {
+  AddConfig("app");
+  cluster_.Install("shop");
+  const std::string since = Since();
+  cluster_.BeginDeploying("shop", 2, "pending-upgrade");
+  for (const std::string hook : {"pre", "post"}) {
+    cluster_.Patch(Record(2), StrCat(R"({"data": {"release": ")", hook, R"("}})"));
+    AddConfig(hook);
+    cluster_.store.now += absl::Seconds(30);
+    SetConfig("app", hook);
+  }
+  cluster_.SetHelmStatus(Record(1), "superseded");
+  cluster_.SetHelmStatus(Record(2), "deployed");
+  EXPECT_EQ(OnlyAdvice("configmaps" + since), "helm rollback web 1 -n shop");
+}
+
+TEST_F(HistoryTest, NoRollbackIsAdvisedToAFailedRevisionOrOneInsideTheWindow) {
+  AddConfig("app");
+  cluster_.Install("shop");
+  const std::string since = Since();
+  Upgrade(2, 0);
+  Upgrade(3, 0);
+  const std::string later = Since();
+  Upgrade(4, 1);
+  EXPECT_EQ(OnlyAdvice("--by=tests" + since), "helm rollback web 1 -n shop");
+  Upgrade(5, 4);
+  for (const std::string& window : {since, later}) {
+    EXPECT_THAT(Succeeds("--overwrite --dry-run" + window),
+                ContainsRegex("keeps revision 5 .* helm rollback web 1 -n shop"));
+  }
+}
+
+TEST_F(HistoryTest, RollbackOfAnUninstalledReleaseIsUninstalledAgain) {
+  cluster_.Install("shop");
+  cluster_.SetHelmStatus(Record(1), "uninstalled");
+  cluster_.store.now += absl::Seconds(30);
+  const std::string since = Since();
+  cluster_.BeginDeploying("shop", 2, "pending-rollback");
+  Deploy("shop/ConfigMap/app", "1");
+  cluster_.SetHelmStatus(Record(2), "deployed");
+  EXPECT_EQ(OnlyAdvice("-n=shop" + since), "helm uninstall web --keep-history -n shop");
+}
+
+TEST_F(HistoryTest, UpgradeAfterAFailedInstallIsNotUninstalled) {
+  AddConfig("app");
+  cluster_.SetHelmStatus(cluster_.BeginDeploying("shop", 1, "pending-install"), "failed");
+  const int64_t first = cluster_.revision() + 1;
+  Upgrade(2, 1);
+  EXPECT_EQ(OnlyAdvice(StrCat("--since=", first)), UndoWithRecord(first));
+}
+
+TEST_F(HistoryTest, RecordIsFoundFromAnotherNamespace) {
+  cluster_.Create("Namespace/other");
+  cluster_.Install("shop");
+  Deploy("other/ConfigMap/app", "old");
+  const std::string since = Since();
+  cluster_.BeginDeploying("shop", 2, "pending-upgrade");
+  Deploy("other/ConfigMap/app", "new");
+  const int64_t edit = cluster_.revision();
+  cluster_.SetHelmStatus(Record(1), "superseded");
+  cluster_.SetHelmStatus(Record(2), "deployed");
+  EXPECT_EQ(OnlyAdvice("-n=other" + since), "helm rollback web 1 -n shop");
+  const std::string flags = "-n=other --overwrite --dry-run";
+  EXPECT_THAT(Succeeds(StrCat(flags, " --since=", edit, " --until=", edit)),
+              HasSubstr("helm rollback web 1 -n shop"));
+  const std::string by_hand = Since();
+  Deploy("other/ConfigMap/app", "by hand");
+  EXPECT_THAT(Succeeds(flags + by_hand), Not(HasSubstr("Helm")));
+}
+
+TEST_F(HistoryTest, ReleasesThatOneUserDeploysAtOnceAreToldApart) {
+  cluster_.Create("Namespace/other");
+  const std::string since = Since();
+  cluster_.BeginDeploying("shop", 1, "pending-install");
+  cluster_.BeginDeploying("other", 1, "pending-install");
+  Deploy("shop/ConfigMap/app", "1");
+  EXPECT_EQ(OnlyAdvice("configmaps" + since), "helm uninstall web -n shop");
+}
+
+TEST_F(HistoryTest, HelmIsNotAdvisedToDeleteWhatItHasAdopted) {
+  for (const int revision : {1, 2}) {
+    const std::string name = StrCat("adopted", revision);
+    if (revision == 2) cluster_.Install("shop");
+    AddConfig(name);
+    const int64_t first = cluster_.revision() + 1;
+    const std::string since = Since();
+    cluster_.BeginDeploying("shop", revision,
+                            revision == 1 ? "pending-install" : "pending-upgrade");
+    Deploy("shop/ConfigMap/" + name, "new");
+    Deploy("shop/ConfigMap/added", "new");
+    if (revision == 2) cluster_.SetHelmStatus(Record(1), "superseded");
+    cluster_.SetHelmStatus(Record(revision), "deployed");
+    EXPECT_EQ(OnlyAdvice("secrets" + since), UndoWithRecord(first));
+    EXPECT_THAT(Succeeds("--overwrite --dry-run" + since), HasSubstr(UndoWithRecord(first)));
+    EXPECT_THAT(Succeeds("--by=tests --overwrite --delete-created" + since),
+                Not(HasSubstr("Helm")));
+    EXPECT_EQ(Config(name), "old");
+    EXPECT_FALSE(cluster_.Has("shop/ConfigMap/added"));
+    EXPECT_FALSE(cluster_.Has(Record(revision)));
+  }
+}
+
+TEST_F(HistoryTest, KeyHasOneLastChangeAfterARequestHasDeletedSeveral) {
+  for (const char* key : {"/app/a", "/app/b", "/app/c", "/app/d"}) cluster_.store.Put(key, "1");
+  cluster_.DeleteKeys("/app/");
+  const auto listed = [this](const std::string& flags) {
+    const HistoryListing history = cluster_.History("--prefix=/app/" + flags);
+    std::string text = history.is_cut ? "..." : "";
+    for (const HistoryRow& row : history.rows) {
+      StrAppend(&text, row.change.kind == ChangeKind::kDeleted ? " -" : " +", row.change.key);
+      for (const ChangeHeader& each : row.companions) StrAppend(&text, ",", each.key);
+    }
+    return text;
+  };
+  for (const char* key : {"/app/a", "/app/c"}) cluster_.store.Put(key, "2");
+  EXPECT_EQ(listed(""), " -/app/b,/app/d +/app/a +/app/c");
+  EXPECT_EQ(listed(" --limit=2"), "... +/app/a +/app/c");
+  for (const char* key : {"/app/b", "/app/d"}) cluster_.store.Put(key, "2");
+  EXPECT_EQ(listed(" --limit=4"), " +/app/a +/app/c +/app/b +/app/d");
+}
+
+TEST_F(HistoryTest, UndoThatWritesNothingFailsIfItLeavesOutChanges) {
+  AddConfig("app");
+  cluster_.store.Put("/app/a", "1");
+  const std::string since = Since();
+  SetConfig("app", "new");
+  SetConfig("app", "old");
+  Succeeds("--overwrite" + since);
+  cluster_.DeleteKeys("/app/");
+  EXPECT_THAT(Fails("--overwrite" + since), HasSubstr("nothing is reversed"));
 }
 
 }  // namespace

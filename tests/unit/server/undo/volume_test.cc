@@ -29,6 +29,15 @@ class VolumeTest : public UndoTest {
     cluster_.As("system:kube-controller-manager");
     cluster_.Patch(kDisk, R"({"status": {"phase": "Released"}})");
   }
+  // Bob deletes the volume and then its claim. `remover` ends the deletion after the release.
+  void DeleteVolumeFirst(std::string_view finalizer, std::string_view remover) {
+    cluster_.Patch(kDisk, StrCat(R"({"metadata": {"finalizers": [")", finalizer, R"("]}})"));
+    DeleteAs("bob", kDisk);
+    cluster_.Delete(kDataClaim);
+    Release();
+    cluster_.As(remover);
+    cluster_.Patch(kDisk, R"({"metadata": {"finalizers": null}})");
+  }
   bool HasItsVolume() {
     return cluster_.Has(kDisk) && cluster_.Field(kDataClaim, "spec.volumeName") == "disk";
   }
@@ -71,14 +80,35 @@ TEST_F(VolumeTest, StaysDeletedIfItsProvisionerHasReclaimedIt) {
   EXPECT_EQ(cluster_.Field(kDataClaim, "spec.volumeName"), "null");
 }
 
-TEST_F(VolumeTest, IsCalledReclaimedIfItWasReleasedDuringItsDeletion) {
-  cluster_.Patch(kDisk, R"({"metadata": {"finalizers": ["kubernetes.io/pv-protection"]}})");
-  DeleteAs("bob", kDisk);
-  cluster_.Delete(kDataClaim);
-  Release();
-  cluster_.Patch(kDisk, R"({"metadata": {"finalizers": null}})");
+TEST_F(VolumeTest, ReturnsIfItWasReleasedDuringADeletionThatNoProvisionerHeld) {
+  DeleteVolumeFirst("kubernetes.io/pv-protection", "system:kube-controller-manager");
+  EXPECT_THAT(Succeeds("--by=bob" + since_), Not(HasSubstr("reclaimed")));
+  EXPECT_TRUE(HasItsVolume());
+}
+
+TEST_F(VolumeTest, IsCalledReclaimedIfItsProvisionerRemovedItsFinalizer) {
+  DeleteVolumeFirst("external-provisioner.volume.kubernetes.io/finalizer",
+                    "system:serviceaccount:csi:provisioner");
   EXPECT_THAT(Succeeds("--by=bob" + since_),
               HasSubstr("skip PersistentVolume/disk: its storage was reclaimed"));
+}
+
+TEST_F(VolumeTest, IsNotCalledReclaimedIfAPersonRemovedTheProvisionersFinalizer) {
+  DeleteVolumeFirst("kubernetes.io/pv-controller", "bob");
+  EXPECT_THAT(Succeeds("--by=bob" + since_), HasSubstr("its storage may have been reclaimed"));
+  EXPECT_FALSE(cluster_.Has(kDisk));
+}
+
+TEST_F(VolumeTest, ReturnsOnlyByItsNameIfAnUnknownAuthorDeletedItAfterItsRelease) {
+  DeleteAs("bob", kDataClaim);
+  Release();
+  const std::string without_claim = Since();
+  DeleteAs("", kDisk);
+  EXPECT_THAT(Fails("persistentvolumes" + without_claim), HasSubstr("may have been reclaimed"));
+  EXPECT_THAT(Succeeds("-n=" + since_), HasSubstr("may have been reclaimed"));
+  EXPECT_FALSE(cluster_.Has(kDisk));
+  Succeeds("pv/disk");
+  EXPECT_TRUE(cluster_.Has(kDisk));
 }
 
 TEST_F(VolumeTest, IsNotCalledReclaimedIfAPersonDeletedItAfterItsRelease) {

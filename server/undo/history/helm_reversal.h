@@ -1,0 +1,25 @@
+// The Helm command that reverses an install, an upgrade or a rollback. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "server/archive/reader/change_source.h"
+#include "server/undo/history/object_decoder.h"
+
+namespace pintle::server::undo {
+
+// One or more runs of Helm on one release. The revisions are the store's.
+struct HelmDeployment {
+  std::string record_key;  // of the first run
+  int64_t first = 0;       // it has created that record
+  int64_t last = 0;
+};
+
+// For a shell. Empty if Helm cannot reverse it: no earlier revision is known to have been deployed,
+// or Helm would delete an object that existed before. `pintle undo --delete-created` can.
+std::string HelmCommandToReverse(const HelmDeployment& deployment,
+                                 const archive::ChangeSource& source, const ObjectKeys& keys,
+                                 const ObjectDecoder& decoder);
+
+}  // namespace pintle::server::undo
