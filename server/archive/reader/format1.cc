@@ -21,7 +21,11 @@ bool HasEpochOfName(const FileName& name, const replica::EpochChain& chain) {
 }
 
 bool IsUnverifiedContinuation(const FileName& name, const Contents& segment) {
-  return IsFormat1(name) && name.has_records() && segment.previous_witness == 0;
+  // The segment with the first epoch continues a file of format 1, although it has format 2.
+  const replica::Epoch* const first = segment.origin.epochs.Find(1);
+  const bool follows_format1 =
+      IsFormat1(name) || (first != nullptr && name.first - 1 <= first->parent_end.revision);
+  return follows_format1 && name.has_records() && segment.previous_witness == 0;
 }
 
 bool RecordsChanges(const FileName& file) { return !IsFormat1(file); }

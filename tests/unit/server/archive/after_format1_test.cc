@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "kv/auth/auth_record.h"
 #include "kv/store.h"
+#include "server/archive/reader/format1.h"
 #include "server/archive/reader/replay.h"
 #include "server/archive/writer/slices.h"
 #include "server/replica/time/journal.h"
@@ -161,6 +162,18 @@ TEST_F(AfterFormat1, WritesABaseOfTheLastRevisionIfItsWitnessIsCompacted) {
   Pass(absl::Minutes(3));
   EXPECT_EQ(Bases().back().last, 6);
   ExpectNothingMissing();
+}
+
+TEST(Format1, TheSegmentWithTheFirstEpochIsUnverifiedWithoutAWitness) {
+  Contents segment;
+  segment.origin.epochs.epochs = {{.id = 1, .parent_end = {9, 6}}};
+  FileName name{.first = 7, .last = 8, .epoch_number = 1};
+  EXPECT_TRUE(IsUnverifiedContinuation(name, segment));
+  name.first = 8;
+  EXPECT_FALSE(IsUnverifiedContinuation(name, segment));
+  name.first = 7;
+  segment.previous_witness = 1;
+  EXPECT_FALSE(IsUnverifiedContinuation(name, segment));
 }
 
 TEST_F(AfterFormat1, NeverAppendsToAFileThatNothingVerifies) {
