@@ -292,8 +292,7 @@ void TimelineKeeper::RecordFork(Fork::Outcome outcome, const TimelineStatus& own
   const bool yields = outcome == Fork::Outcome::kYielded;
   PINTLE_CHECK(!yields || own.timeline.id != 0, "a member without a timeline never yields");
   if (yields && !MayStop()) return;
-  const Fork fork{outcome, deps_.environment.clock.WallTime(), own, other};
-  forks_.Record(fork);
+  const Fork& fork = forks_.Record({outcome, deps_.environment.clock.WallTime(), own, other});
   const std::string message = absl::StrCat(fork.Text(), ". ", fork.Advice());
   // A failure is only logged. Without the file, the two sides meet again after a restart.
   const absl::Status written = WriteFork(deps_.files, deps_.data_dir.path(), fork);

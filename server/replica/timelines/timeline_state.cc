@@ -126,7 +126,7 @@ bool KnownPeers::HasHeardSince(uint64_t peer, absl::Time since) const {
   return heard != heard_at_.end() && heard->second > since;
 }
 
-void KnownForks::Record(const Fork& fork) {
+const Fork& KnownForks::Record(const Fork& fork) {
   PINTLE_CHECK(!has_yielded(), "only the operator lets a member that has yielded go on");
   // A resumed member may meet the other side before it has raised its own term, and that side's
   // status may be from just before its raise. So a new record must not forget the term that is
@@ -136,6 +136,7 @@ void KnownForks::Record(const Fork& fork) {
   const raft::Term known = is_same_rival ? RivalTermOf(*last_) : raft::Term{};
   last_ = fork;
   last_->other.last_term = std::max(fork.other.last_term, known);
+  return *last_;
 }
 
 bool KnownForks::NoteYielding(const TimelineStatus& other) {

@@ -91,7 +91,8 @@ class KnownPeers {
 // The last fork, and whom this member has met on other sides.
 class KnownForks {
  public:
-  void Record(const Fork& fork);
+  // Returns the record to save, which also has the rival's term from an earlier one.
+  const Fork& Record(const Fork& fork);
   // Members dial again and again. These two return true if the contact is worth recording as the
   // last fork, which also logs it.
   bool NoteYielding(const TimelineStatus& other);

@@ -112,8 +112,12 @@ TEST(KnownForks, PassesTheRivalsRaisedTermAlthoughItsStatusIsOutdated) {
   KnownForks of_resumed;
   of_resumed.Record(Resumed(yielded));
   for (int member = 0; member < 2; ++member) {
-    of_resumed.Record({Fork::Outcome::kKeptServing, kToday, Resumed(yielded).own, Original()});
+    const Fork saved =
+        of_resumed.Record({Fork::Outcome::kKeptServing, kToday, Resumed(yielded).own, Original()});
     EXPECT_GT(of_resumed.TermAboveRival(raised), raised);
+    KnownForks after_restart;
+    after_restart.Record(saved);
+    EXPECT_GT(after_restart.TermAboveRival(raised), raised);
   }
 }
 
