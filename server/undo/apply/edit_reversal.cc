@@ -28,7 +28,8 @@ nlohmann::json WithEditsReversed(PlannedObject& planned, nlohmann::json live,
     if (IsKind(live, "Service")) ReleaseClusterIps(*each);
     // An earlier run has given it other node ports because its own were taken, and has said so. If
     // that counted as a difference, repeating a successful undo would fail.
-    if (IsKind(live, "Service") && planned.is_replaced() && !request.overwrites)
+    if (IsKind(live, "Service") && planned.is_replaced() && !request.overwrites &&
+        Str(live, "metadata.uid") == planned.restored_uid)
       EraseNodePorts(*each);
     if (!request.selection.names_authors()) (*each)["metadata"].erase("finalizers");
   }

@@ -95,6 +95,21 @@ absl::Status ReadDeployments(const Past& past, const ObjectDecoder& decoder, con
   return past.changes().ReadEdits({is_wanted, after}, always, add).status();
 }
 
+std::string HelmAdviceText(const absl::StatusOr<HelmAdvice>& advice,
+                           const HelmDeployment& deployment, std::string_view author,
+                           const UndoRequest& request) {
+  if (!advice.ok())
+    return "Cannot tell how to reverse it: " + std::string(advice.status().message());
+  if (!advice->helm_command.empty()) return "To reverse it, run: " + advice->helm_command;
+  return StrCat(
+      "Only another undo can reverse it. ", kHelmWindowCaution, " Run: ",
+      request.Again(
+          {"object", "--namespace", "--kind", "--by", "--since", "--until", "--at", "--only",
+           "--exclude", "--overwrite", "--delete-created", "--dry-run"},
+          StrCat("--since ", deployment.first, " --until ", deployment.last,
+                 author.empty() ? "" : " --by " + base::ShellWord(author), advice->undo_flags)));
+}
+
 }  // namespace
 
 absl::Status WarnOfHelmDeployments(const Past& past, const ObjectDecoder& decoder,
@@ -119,20 +134,14 @@ absl::Status WarnOfHelmDeployments(const Past& past, const ObjectDecoder& decode
     if (kept == nullptr) continue;
     HelmDeployment all = oldest->deployment;
     all.last = kept->deployment.last;
-    std::string command = HelmCommandToReverse(all, past.changes(), keys, decoder);
-    if (command.empty()) {
-      const std::string_view author = oldest->author.name();
-      command = plan.request.Again(
-          {"object", "--namespace", "--kind", "--by", "--since", "--until", "--at", "--only",
-           "--exclude", "--overwrite", "--delete-created", "--dry-run"},
-          StrCat("--since ", all.first, all.last == INT64_MAX ? "" : StrCat(" --until ", all.last),
-                 author.empty() ? "" : " --by " + base::ShellWord(author),
-                 " --overwrite --delete-created"));
+    if (all.last == INT64_MAX) {  // it is still pending
+      PINTLE_ASSIGN_OR_RETURN(all.last, past.RevisionAt({}));
     }
-    plan.warnings.push_back(
-        StrCat("Helm keeps revision ", kept->record.revision, " of the release ",
-               activity::Printable(kept->record.release),
-               ", and its next upgrade starts from that. To reverse it, run: ", command));
+    plan.warnings.push_back(StrCat(
+        "Helm keeps revision ", kept->record.revision, " of the release ",
+        activity::Printable(kept->record.release), ", and its next upgrade starts from that. ",
+        HelmAdviceText(AdviceToReverse(all, past.changes(), keys, decoder), all,
+                       oldest->author.name(), plan.request)));
   }
   return absl::OkStatus();
 }

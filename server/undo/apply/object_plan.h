@@ -62,6 +62,7 @@ struct PlannedObject : UndoRow {
   bool expects_volume = false;    // a claim that returns with its data
   bool is_pinned = false;         // a claim that takes no other volume
   nlohmann::json final_status{};  // of a custom resource that looks finished
+  std::string restored_uid{};     // of the object that an earlier undo has created in its place
   PackedObject held_revision{};   // of a StatefulSet's pods below its partition
 
   const nlohmann::json& outline() const { return past.outline(); }

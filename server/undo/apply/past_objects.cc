@@ -120,6 +120,8 @@ class PastObjectsBuilder {
         UndoRow::Of(choice), version.object,
         life.last->object,   choice.basis == nullptr ? PackedObject() : choice.basis->object,
         life.definition,     choice.may_create};
+    if (const Life& latest = scope_.lives->Of(life.key).back(); IsMadeByUndo(latest))
+      planned.restored_uid = Str(latest.last->outline(), "metadata.uid");
     planned.is_skipped = version.is_skipped;
     planned.is_author_recorded = records_authors_ && !life.last->is_foreign;
     if (planned.should_exist()) {

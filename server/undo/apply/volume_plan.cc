@@ -140,6 +140,7 @@ class VolumePlanner {
         storage == VolumeStorage::kIntact)
       return;
     volume->action = UndoAction::kSkip;
+    volume->is_partial |= storage != VolumeStorage::kReclaimed;
     volume->note = storage == VolumeStorage::kReclaimed ? "its storage was reclaimed"
                                                         : "its storage may have been reclaimed";
   }

@@ -28,13 +28,13 @@ std::string ChangeGroup::UndoCommand() const {
   if (!author.session.empty()) return StrCat("pintle undo ", CommandIdOf(author), flags.source);
   // If undo reversed only the objects, Helm's newest record would still describe the wrong ones,
   // and the next upgrade would start from that. Helm itself writes both, also after later upgrades.
-  if (!helm_command.empty()) return helm_command;
+  if (!helm_advice->helm_command.empty()) return helm_advice->helm_command;
   const std::string window =
       StrCat("pintle undo --since ",
              std::min(first.revision, deployment ? deployment->first : INT64_MAX), " --until ",
              last_revision, author.name().empty() ? "" : " --by " + base::ShellWord(author.name()));
-  // The new record goes with the other objects that were created, in whichever namespace.
-  if (deployment) return StrCat(window, " --overwrite --delete-created", flags.source);
+  // The new record goes with the other objects that were created, whichever kinds are shown.
+  if (deployment) return StrCat(window, helm_advice->undo_flags, flags.source);
   // A release returns whole with its records, whichever kinds and namespace the history shows.
   const std::string name_space = uninstalls && !flags.name_space.empty()
                                      ? " -n " + base::ShellWord(record->name_space)
@@ -120,7 +120,7 @@ void CommandGroups::FindHelmCommands(const archive::ChangeSource& source,
     const std::shared_ptr<ChangeGroup> group = each.lock();
     if (group == nullptr || !group->first.author.session.empty()) continue;
     group->deployment->last = group->last_revision;
-    group->helm_command = HelmCommandToReverse(*group->deployment, source, keys_, decoder);
+    group->helm_advice = AdviceToReverse(*group->deployment, source, keys_, decoder);
   }
 }
 

@@ -24,6 +24,7 @@ struct AdvisedFlags {
 };
 
 struct ChangeGroup {
+  // `helm_advice` must be OK.
   std::string UndoCommand() const;
 
   AdvisedFlags flags;
@@ -35,8 +36,8 @@ struct ChangeGroup {
   std::string open_record{};
   std::optional<HelmRecord> record{};  // the last that was open
   bool uninstalls = false;
-  std::optional<HelmDeployment> deployment{};  // an install, an upgrade or a rollback
-  std::string helm_command{};                  // that reverses it; empty: there is none
+  std::optional<HelmDeployment> deployment{};             // an install, an upgrade or a rollback
+  absl::StatusOr<HelmAdvice> helm_advice = HelmAdvice();  // to reverse it
 };
 
 class CommandGroups {

@@ -195,6 +195,23 @@ void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const 
     row.field_manager = ManagerOfChange(before, after);
 }
 
+namespace {
+
+// A row whose advice cannot be read stays in the history, without any advice.
+void NoteHelmAdvice(HistoryRow& row, std::vector<std::string>& notes) {
+  const absl::StatusOr<HelmAdvice>& advice = row.group->helm_advice;
+  if (advice.ok() && advice->undo_flags.empty()) return;
+  std::string note =
+      advice.ok() ? StrCat("Where Helm cannot reverse its own deployment, a dry run is advised. ",
+                           kHelmWindowCaution)
+                  : "Cannot tell how to reverse a Helm deployment: " +
+                        std::string(advice.status().message());
+  if (std::ranges::count(notes, note) == 0) notes.push_back(std::move(note));
+  if (!advice.ok()) row.group = nullptr;
+}
+
+}  // namespace
+
 HistoryListing HistoryRows::Take(const archive::ChangeSource& source) {
   groups_.FindHelmCommands(source, decoder_);
   for (const auto& [id, keys] : keys_of_row_) {
@@ -207,7 +224,10 @@ HistoryListing HistoryRows::Take(const archive::ChangeSource& source) {
     }
   }
   HistoryListing history{.form = form_, .is_cut = cut_of_components_ + cut_of_others_ > 0};
-  for (auto& [id, row] : rows_) history.rows.push_back(std::move(row));
+  for (auto& [id, row] : rows_) {
+    if (row.group != nullptr) NoteHelmAdvice(row, history.notes);
+    history.rows.push_back(std::move(row));
+  }
   if (cut_of_others_ > 0) {
     history.notes.push_back(
         form_ == HistoryListing::Form::kVersions

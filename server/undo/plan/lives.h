@@ -88,6 +88,11 @@ struct Life {
   std::string final_phase{};
 };
 
+// It also holds for an object that appears without anybody's request.
+inline bool IsMadeByUndo(const Life& life) {
+  return life.first->is_automatic || (life.creation && life.creation->author.agent == kUndoManager);
+}
+
 class Lives {
  public:
   // `decoder` is null for plain keys. The changes in (selector.after, through] count.

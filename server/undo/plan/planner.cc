@@ -116,11 +116,6 @@ class VersionChooser {
   }
 
  private:
-  static bool IsMadeByUndo(const Life& life) {
-    return life.first->is_automatic ||
-           (life.creation && life.creation->author.agent == kUndoManager);
-  }
-
   bool IsInScope(const Life& life) const {
     return has_window_ ? request_.selection.MatchesKey(life.key)
                        : scope_.members.contains(life.key);

@@ -48,12 +48,15 @@ class HistoryTest : public UndoTest {
     if (cluster_.Has(path)) return cluster_.Patch(path, json);
     cluster_.Create(path, json);
   }
+  void InstallWithoutObjects() {
+    cluster_.SetHelmStatus(cluster_.BeginDeploying("shop", 1, "pending-install"), "deployed");
+  }
   static std::string Record(int revision) {
     return StrCat("shop/Secret/sh.helm.release.v1.web.v", revision);
   }
   std::string UndoWithRecord(int64_t first) const {
     return StrCat("pintle undo --since ", first, " --until ", cluster_.revision(),
-                  " --by tests --overwrite --delete-created");
+                  " --by tests -n shop --overwrite --delete-created --dry-run");
   }
 };
 
@@ -174,7 +177,7 @@ TEST_F(HistoryTest, NoRollbackIsAdvisedToAFailedRevisionOrOneInsideTheWindow) {
 }
 
 TEST_F(HistoryTest, RollbackOfAnUninstalledReleaseIsUninstalledAgain) {
-  cluster_.Install("shop");
+  InstallWithoutObjects();
   cluster_.SetHelmStatus(Record(1), "uninstalled");
   cluster_.store.now += absl::Seconds(30);
   const std::string since = Since();
@@ -241,6 +244,73 @@ TEST_F(HistoryTest, HelmIsNotAdvisedToDeleteWhatItHasAdopted) {
     EXPECT_FALSE(cluster_.Has("shop/ConfigMap/added"));
     EXPECT_FALSE(cluster_.Has(Record(revision)));
   }
+}
+
+TEST_F(HistoryTest, ObjectThatWasAnnotatedBeforeAnUpgradeIsAdopted) {
+  AddConfig("app");
+  cluster_.Install("shop");
+  Deploy("shop/ConfigMap/app", "old");
+  const int64_t first = cluster_.revision() + 1;
+  Upgrade(2, 1);
+  EXPECT_EQ(OnlyAdvice(StrCat("--since=", first)), UndoWithRecord(first));
+  EXPECT_THAT(cluster_.History(StrCat("--since=", first)).notes,
+              testing::Contains(HasSubstr("others' changes")));
+}
+
+TEST_F(HistoryTest, ObjectThatWasAnnotatedBeforeAnInstallIsAdopted) {
+  Deploy("shop/ConfigMap/app", "old");
+  const int64_t first = cluster_.revision() + 1;
+  InstallWithoutObjects();
+  EXPECT_EQ(OnlyAdvice(StrCat("--since=", first)), UndoWithRecord(first));
+}
+
+TEST_F(HistoryTest, NoRollbackIsAdvisedPastALaterAdoption) {
+  AddConfig("app");
+  cluster_.Install("shop");
+  const int64_t first = cluster_.revision() + 1;
+  Upgrade(2, 1);
+  const std::string window = StrCat("--since=", first, " --until=", cluster_.revision());
+  const std::string undo = UndoWithRecord(first);
+  AddConfig("adopted");
+  cluster_.BeginDeploying("shop", 3, "pending-upgrade");
+  Deploy("shop/ConfigMap/adopted", "new");
+  EXPECT_EQ(OnlyAdvice(window), undo);
+}
+
+TEST_F(HistoryTest, UndoOfAPendingUpgradeHasAnEndAndTheNamespaceOfAllItsWrites) {
+  cluster_.Create("Namespace/other");
+  Deploy("other/ConfigMap/dropped", "old");
+  AddConfig("app");
+  InstallWithoutObjects();
+  const int64_t first = cluster_.revision() + 1;
+  const std::string words = "-n=shop --overwrite --dry-run" + Since();
+  cluster_.BeginDeploying("shop", 2, "pending-upgrade");
+  Deploy("shop/ConfigMap/app", "new");
+  EXPECT_THAT(Succeeds(words),
+              testing::AllOf(HasSubstr(UndoWithRecord(first)), HasSubstr("others' changes")));
+  cluster_.Delete("other/ConfigMap/dropped");
+  EXPECT_THAT(Succeeds(words), HasSubstr("--by tests --overwrite --delete-created --dry-run"));
+}
+
+TEST_F(HistoryTest, ReadErrorIsNotTurnedIntoAdvice) {
+  const archive::ReplayedChanges broken(
+      [](int64_t, const archive::VisitChange&) -> absl::StatusOr<archive::Extent> {
+        return absl::UnavailableError("no answer");
+      });
+  const HelmDeployment deployment{"/registry/secrets/shop/sh.helm.release.v1.web.v2", 5, 9};
+  EXPECT_EQ(AdviceToReverse(deployment, broken, ChangeSelection().keys, ObjectDecoder()).status(),
+            absl::UnavailableError("no answer"));
+}
+
+TEST_F(HistoryTest, InstallAfterAnUninstalledFailedUpgradeIsUninstalledAgain) {
+  AddConfig("app");
+  InstallWithoutObjects();
+  Upgrade(2, 0);
+  cluster_.SetHelmStatus(Record(2), "uninstalled");
+  cluster_.SetHelmStatus(Record(2), "superseded");
+  const std::string since = Since();
+  cluster_.SetHelmStatus(cluster_.BeginDeploying("shop", 3, "pending-install"), "deployed");
+  EXPECT_EQ(OnlyAdvice("-n=shop" + since), "helm uninstall web --keep-history -n shop");
 }
 
 TEST_F(HistoryTest, KeyHasOneLastChangeAfterARequestHasDeletedSeveral) {

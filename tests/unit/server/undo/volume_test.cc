@@ -104,7 +104,9 @@ TEST_F(VolumeTest, ReturnsOnlyByItsNameIfAnUnknownAuthorDeletedItAfterItsRelease
   Release();
   const std::string without_claim = Since();
   DeleteAs("", kDisk);
-  EXPECT_THAT(Fails("persistentvolumes" + without_claim), HasSubstr("may have been reclaimed"));
+  EXPECT_THAT(
+      Fails("persistentvolumes" + without_claim),
+      testing::AllOf(HasSubstr("may have been reclaimed"), HasSubstr("Not all is reversed")));
   EXPECT_THAT(Succeeds("-n=" + since_), HasSubstr("may have been reclaimed"));
   EXPECT_FALSE(cluster_.Has(kDisk));
   Succeeds("pv/disk");
