@@ -285,9 +285,13 @@ class ObjectPlanner {
       if (owner == nullptr || !owner->is_replaced()) continue;
       const bool has_new_controller =
           Bool(reference, "controller") && !ControllerReferenceOf(planned.live).is_null();
-      planned.needs_adoption |=
-          HasOwnerWithUid(planned.live, Str(reference, "uid")) ||
-          (owner->action == UndoAction::kCreate && !planned.is_replaced() && !has_new_controller);
+      // If the past has recorded the loss of the reference, it returns also where an earlier run
+      // has created the owner, and was interrupted or narrowed before it came to this object.
+      const bool is_orphan = owner->action == UndoAction::kCreate ||
+                             (!HasOwnerWithUid(planned.last.outline(), Str(reference, "uid")) &&
+                              !HasOwnerWithUid(planned.live, Str(owner->live, "metadata.uid")));
+      planned.needs_adoption |= HasOwnerWithUid(planned.live, Str(reference, "uid")) ||
+                                (is_orphan && !planned.is_replaced() && !has_new_controller);
     }
     if (!planned.needs_adoption) return;
     if (planned.action == UndoAction::kKeep) planned.action = UndoAction::kAdopt;

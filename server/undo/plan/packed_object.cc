@@ -1,12 +1,11 @@
 #include "server/undo/plan/packed_object.h"
 
-#include <optional>
+#include <algorithm>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "base/bounded_json.h"
 #include "object/dotted_path.h"
-#include "object/model/document/json_write.h"
-#include "object/model/document/path.h"
 #include "object/text.h"
 
 namespace pintle::server::undo {
@@ -15,6 +14,36 @@ namespace {
 constexpr const char* kOutlinedType[] = {"apiVersion", "kind"};
 constexpr const char* kOutlinedMetadata[] = {
     "name", "namespace", "uid", "ownerReferences", "finalizers", "deletionTimestamp"};
+
+// Splits the text of a JSON object into its members, without parsing their values. It does not
+// check the text, and visits nothing if that is no object.
+void ForEachMemberText(
+    std::string_view text,
+    absl::FunctionRef<void(std::string_view name, std::string_view value)> visit) {
+  text = Trim(text);
+  if (!text.starts_with('{')) return;
+  std::string_view name;
+  size_t value_begin = 0;  // 0: the member's colon is yet to come
+  int depth = 0;
+  for (size_t i = 1; i < text.size() && depth >= 0; ++i) {
+    const char each = text[i];
+    if (each == '"') {
+      const size_t begin = ++i;
+      while (i < text.size() && text[i] != '"') i += text[i] == '\\' ? 2 : 1;
+      if (value_begin == 0) name = text.substr(begin, i - begin);
+    } else if (each == '{' || each == '[') {
+      ++depth;
+    } else if (each == '}' || each == ']') {
+      --depth;
+    } else if (each == ':' && depth == 0) {
+      value_begin = i + 1;
+    }
+    if (value_begin != 0 && (depth < 0 || (depth == 0 && each == ','))) {
+      visit(name, text.substr(value_begin, i - value_begin));
+      value_begin = 0;
+    }
+  }
+}
 
 }  // namespace
 
@@ -32,23 +61,19 @@ nlohmann::json OutlineOf(const nlohmann::json& object) {
 }
 
 nlohmann::json OutlineOfText(std::string_view text) {
-  constexpr int kMaxDepth = 100;  // what is deeper is left to the parser below
-  // A response ends with a line feed, which the fast parser does not accept.
-  const std::optional<model::Json> frozen = model::ParseFrozen(Trim(text), kMaxDepth);
-  if (!frozen) return OutlineOf(base::ParseJson(text));
   nlohmann::json outline;
-  const auto copy = [](const model::Json& value) {
-    return value.is_string() ? nlohmann::json(value.get_ref<const std::string&>())
-                             : base::ParseJson(model::Dump(value));
+  const auto take = [](std::string_view value, nlohmann::json& into, std::string_view name) {
+    nlohmann::json parsed = base::ParseJson(value);
+    if (!parsed.is_null() && !parsed.is_discarded()) into[std::string(name)] = std::move(parsed);
   };
-  for (const char* name : kOutlinedType) {
-    if (const model::Json& value = model::At(*frozen, {name}); !value.is_null())
-      outline[name] = copy(value);
-  }
-  for (const char* name : kOutlinedMetadata) {
-    if (const model::Json& value = model::At(*frozen, {"metadata", name}); !value.is_null())
-      outline["metadata"][name] = copy(value);
-  }
+  ForEachMemberText(text, [&](std::string_view name, std::string_view value) {
+    if (std::ranges::count(kOutlinedType, name) > 0) take(value, outline, name);
+    if (name != "metadata") return;
+    ForEachMemberText(value, [&](std::string_view field, std::string_view of_field) {
+      if (std::ranges::count(kOutlinedMetadata, field) > 0)
+        take(of_field, outline["metadata"], field);
+    });
+  });
   return outline;
 }
 

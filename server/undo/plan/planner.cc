@@ -358,6 +358,13 @@ class VersionChooser {
       const Life* const owner = cascade_.OfUid(Str(former.reference, "uid"));
       if (!lost_.contains(owner) || !owner->deletion || owner->deletion->revision > former.until)
         continue;
+      // An earlier undo has given the reference back, and somebody has removed it again.
+      const auto supersedes = [&](const Life::FormerOwner& other) {
+        return other.until > former.until &&
+               At(other.reference, "kind") == At(former.reference, "kind") &&
+               At(other.reference, "name") == At(former.reference, "name");
+      };
+      if (std::ranges::any_of(life.former_owners, supersedes)) continue;
       const auto is_namesake = [&](const nlohmann::json& each) {
         return (At(each, "kind") == At(former.reference, "kind") &&
                 At(each, "name") == At(former.reference, "name")) ||

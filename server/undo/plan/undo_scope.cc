@@ -260,12 +260,20 @@ class UndoScopeReader {
     return lives_.Follow(std::move(edited));
   }
 
-  // Of the lives in which that write is selected, as they were at `revision`.
+  // The dependents, as they were at `revision`, of the lives in which that write is selected. An
+  // owner that a controller has already deleted is not in that state, so it has to be a root
+  // itself.
   absl::Status FollowDependents(std::optional<Life::Write> Life::*write, int64_t revision) {
+    const Cascade cascade(lives_, selection_.keys);
+    const auto is_selected = [write](const Life& life) {
+      return life.*write && (life.*write)->is_selected;
+    };
     std::vector<const Life*> roots;
     for (const auto& [key, lives] : lives_.by_key()) {
       for (const Life& life : lives) {
-        if (life.*write && (life.*write)->is_selected) roots.push_back(&life);
+        const bool went_along =
+            write == &Life::deletion && life.deletion && is_selected(cascade.Origin(life));
+        if (is_selected(life) || went_along) roots.push_back(&life);
       }
     }
     const auto read = [&](const archive::KeyFilter& keys) {

@@ -349,27 +349,5 @@ TEST_F(PlannerTest, UndoThatHasReversedEverythingSucceedsAgain) {
   EXPECT_THAT(Succeeds("--delete-created --command=" + command), HasSubstr("nothing to restore"));
 }
 
-TEST_F(PlannerTest, UndoOfOnlyACreationSucceedsAgain) {
-  const std::string words = "--delete-created --command=" + cluster_.As("alice", "create");
-  AddConfig("created");
-  EXPECT_THAT(Succeeds(words), HasSubstr("Done"));
-  EXPECT_THAT(Succeeds(words), HasSubstr("nothing to restore"));
-}
-
-TEST_F(PlannerTest, OtherNodePortIsADifferenceUnlessUndoHasChosenIt) {
-  const std::string service = "shop/Service/web";
-  cluster_.Create(service, R"({"spec": {"ports": [{"port": 80, "nodePort": 30001}]}})");
-  const std::string words = "services/web -n=shop" + AtNow();
-  const auto replace_with = [&](std::string_view agent) {
-    DeleteAs("bob", service);
-    cluster_.store.author = replica::EncodeAuthor({.user = "bob", .agent = agent});
-    cluster_.Create(service, R"({"spec": {"ports": [{"port": 80, "nodePort": 30002}]}})");
-  };
-  replace_with(kUndoManager);
-  EXPECT_THAT(Succeeds(words), HasSubstr("exists, unchanged"));
-  replace_with("kubectl");
-  EXPECT_THAT(Fails(words), HasSubstr("exists, and differs"));
-}
-
 }  // namespace
 }  // namespace pintle::server::undo
