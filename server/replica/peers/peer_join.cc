@@ -113,11 +113,12 @@ absl::Status EtcdAnswersThere(const PeerAddress& address) {
                    "migrate` first"));
 }
 
-// Who does not answer our question may still answer this one.
-bool SpeaksHttp(const PeerAddress& address, net::TlsPolicy* tls, const Join::Wait& wait) {
+// etcd closes the connection on our question, but so does a member that is just reopening its peer
+// port after founding. That member speaks HTTP too, so only etcd's own response counts.
+bool RespondsAsEtcd(const PeerAddress& address, net::TlsPolicy* tls, const Join::Wait& wait) {
   Conversation probe(address, tls, "GET /version HTTP/1.0\r\nHost: peer\r\n\r\n");
   probe.Run(wait);
-  return probe.answer.starts_with("HTTP/");
+  return probe.answer.starts_with("HTTP/") && probe.answer.find("etcdserver") != std::string::npos;
 }
 
 }  // namespace
@@ -128,7 +129,7 @@ absl::StatusOr<MemberListResponse> AskForMemberList(const PeerAddress& address, 
   conversation.Run(wait);
   const bool http = conversation.answer.starts_with("HTTP/");
   const bool silent = conversation.answer.empty() && conversation.connected;
-  if (http || (silent && SpeaksHttp(address, tls, wait))) return EtcdAnswersThere(address);
+  if (http || (silent && RespondsAsEtcd(address, tls, wait))) return EtcdAnswersThere(address);
   if (conversation.has_tls_error)
     return net::WithConnectFailure(absl::UnavailableError(conversation.problem),
                                    net::ConnectFailure::kTls);

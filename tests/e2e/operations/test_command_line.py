@@ -261,6 +261,17 @@ class CommandLine(unittest.TestCase):
         self.assertIn(f"an etcd member is listening at 127.0.0.1:{etcd.peer_port}", last["error"])
         self.assertIn("pintle migrate", last["error"])
 
+    def test_a_member_that_drops_a_connection_is_not_taken_for_etcd(self):
+        with socket.create_server(("127.0.0.1", self.other)) as listener:
+            listener.settimeout(DEADLINE)
+            member = self.plain("--initial-cluster-state=existing",
+                                f"--initial-cluster=default=http://127.0.0.1:{self.peer},other=http://127.0.0.1:{self.other}")
+            for _ in range(4):
+                with listener.accept()[0] as connection:
+                    if connection.recv(4096).startswith(b"GET "):
+                        connection.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
+        self.assertIsNotNone(member.pid(), member.log())
+
 
 if __name__ == "__main__":
     main()
