@@ -47,10 +47,11 @@ def main(build):
              if (unit := [path for path in line.split() if path in files])]
     units += [[path] for path in sorted(files.difference(*units))]
     commands = json.loads(Path(build, "compile_commands.json").read_text())
-    flags = {entry["file"]: entry["command"].count(" -") for entry in commands}
+    flags = {entry["file"]: ("/generated" in entry["command"], entry["command"].count(" -")) for entry in commands}
     for batch in batches_of(units, lambda path: Path(path).read_text()):
-        # The first file's compile command serves the whole batch, so it must be the one with the most dependencies.
-        batch.sort(key=lambda unit: -flags.get(str(Path(unit[0]).resolve()), 0))
+        # The first file's compile command serves the whole batch, so it must be the one with the most dependencies,
+        # above all the generated headers.
+        batch.sort(key=lambda unit: flags.get(str(Path(unit[0]).resolve()), (False, 0)), reverse=True)
         print(" + ".join(map(" ".join, batch)))
 
 
