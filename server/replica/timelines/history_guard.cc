@@ -58,7 +58,12 @@ void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logge
     committed_ = {logged.term, commit};
   Summarize(node);
   min_read_index_ = committed_.index;
-  has_unchecked_data_ = log_.epochs.chain.empty() && committed_ != raft::EntryId{} && !IsMereCopy();
+  // A store that is behind its log may still look just restored, although the cluster has run
+  // since. A migration checks the content itself, once the members' states have been unified.
+  const bool has_run = !deps_.cluster.taking_over() &&
+                       committed_.index.value() > deps_.store.durable_sequence().value();
+  has_unchecked_data_ =
+      log_.epochs.chain.empty() && committed_ != raft::EntryId{} && (has_run || !IsMereCopy());
 }
 
 // A migration that has not finished serves clients only once its feature level has been set.

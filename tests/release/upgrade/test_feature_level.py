@@ -108,7 +108,8 @@ class FeatureLevelTest(ArchiveTest):
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, "rejected: the cluster is still at feature level 5.*\n.*`pintle upgrade finish`")
         flags = Member(self.folder, "newcomer").command()[1:]
-        done = pintle("member", "add", "--dry-run", f"--endpoints={cluster.client_url(0)}", "--", *flags, check=False)
+        done = run(BINARY, "member", "add", "--dry-run", f"--endpoints={cluster.client_url(0)}", "--", *flags,
+                   cwd=cluster.folder, check=False)
         self.assertIn("still at feature level 5", done.stderr)
         command(cluster, "upgrade", "finish")
         self.assertFalse(is_held(cluster))
