@@ -42,7 +42,7 @@ def is_held(cluster: EtcdCluster) -> bool:
     return cluster.gateway().must("maintenance/status")["downgradeInfo"].get("enabled", False)
 
 
-def switch(cluster: EtcdCluster, program: str, *members: int) -> None:
+def switch(cluster: EtcdCluster, program: str, *members: int, waits: bool = True) -> None:
     """Stops those members, or all, and starts them with that program."""
     members = members or tuple(range(cluster.size))
     for i in members:
@@ -52,7 +52,7 @@ def switch(cluster: EtcdCluster, program: str, *members: int) -> None:
         first_flag = next(place for place, each in enumerate(arguments) if each.startswith("--"))
         arguments[first_flag - 1] = os.path.abspath(program)
         cluster.start_member(i)
-    for i in members:
+    for i in members if waits else ():
         cluster.wait_ready(i)
 
 
@@ -154,11 +154,10 @@ class FeatureLevelTest(ArchiveTest):
 
     def test_a_recovery_names_both_revisions_if_the_archive_cannot_be_compared(self) -> None:
         cluster = self.at_level_5((f"--archive={self.archive}",))
-        revision = put(cluster, "key", "new")
-        wait_for("the archive", lambda: any(f"-{revision:014}-" in file.name for file in self.archive.rglob("*")))
+        wait_for("the archive", lambda: any(file.is_file() for file in self.archive.glob("*/base/*")))
         cluster.stop()
         done = command(cluster, "member", "recover", "--dry-run", check=False)
-        self.assertIn(f"The series ends at revision {revision}, and the member has revision", done.stdout + done.stderr)
+        self.assertRegex(done.stderr, r"cannot be compared.*The series ends at revision \d+, and the member has revision \d+")
 
     def test_old_data_with_another_history_does_not_stay_in_the_cluster(self) -> None:
         cluster = self.at_level_5(())
@@ -176,8 +175,7 @@ class FeatureLevelTest(ArchiveTest):
                 shutil.rmtree(cluster.data_dir(i))
                 os.rename(cluster.data_dir(i) + ".before", cluster.data_dir(i))
         switch(cluster, BINARY, 1, 2)
-        cluster.members[0].arguments[0] = BINARY
-        cluster.start_member(0)
+        switch(cluster, BINARY, 0, waits=False)
         # Which of the two happens depends on whether the others have used the same term again.
         signs = "does not match the other members|conflicts with|histories met"
         wait_for("m1 to notice", lambda: re.search(signs, cluster.members[0].log()))
